@@ -20,7 +20,7 @@ export type AdminAction =
   | { readonly f: "read"; readonly name: string }
   | { readonly f: "hand-over"; readonly shard: number };
 
-/** A namespace as a read shows it. */
+/** A namespace as returned by a read. */
 export type SeenNamespace = {
   readonly version: number;
   readonly generation: number;
@@ -36,7 +36,7 @@ export type AdminOperation = {
   /** Infinite when it is unknown whether it took or will take effect. */
   endedAt: number;
   ending: "ok" | "fail" | "info";
-  /** The code of the refusal; empty = none. */
+  /** The error code, or empty. */
   code: string;
   /** The response of each attempt that succeeded, even after another had succeeded. */
   readonly replies: { readonly index: number; readonly value: number }[];

@@ -49,7 +49,7 @@ export function historyText(history: History, implied: readonly ImpliedOperation
 /** Assigns operations to processes, each of which has one at a time. */
 class Processes {
   readonly #lastAt: number;
-  /** When the client that gave up an operation began its next one. */
+  /** The start of the client's next operation after one that it abandoned. */
   readonly #nextBegin = new Map<number, number>();
   readonly #ofClient = new Map<number, { process: number; freeAt: number; rank: number }>();
   #unused: number;

@@ -27,7 +27,7 @@ export type Action =
   | {
       readonly f: "invalidate";
       readonly tag: string;
-      /** Whether it waits for every copy and every near cache. */
+      /** Whether it waits for every replica and every near cache. */
       readonly everywhere?: boolean;
     }
   /** Invalidates all items of the namespace by a command of the control plane; `key` is empty. */
@@ -62,7 +62,7 @@ export type Operation = {
   readonly action: Action;
   /** Whether the reply waited until every in-sync replica had the effect. */
   readonly insync: boolean;
-  /** Reads: whether the primary answered (linearizable) or any copy. */
+  /** For reads: true if served by the primary, false if any replica could serve it. */
   readonly linearizable: boolean;
   readonly invokedAt: number;
   /** Infinite if it is unknown whether it took or will take effect. */
@@ -71,7 +71,7 @@ export type Operation = {
   answer: Result | undefined;
   /** Requests sent for it; where that is allowed (delete), more than one may have taken effect. */
   attempts: number;
-  /** The last refusal, as text. */
+  /** The last error, as text. */
   error: string;
 };
 

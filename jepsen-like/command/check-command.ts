@@ -50,7 +50,7 @@ function judge(
   }
 }
 
-/** The namespaces of the workload; for others, their operations show how they are used. */
+/** The workload's namespaces. The kind of any other namespace is inferred from its operations. */
 function namespacesOf({ operations }: History): CheckedNamespace[] {
   const names = new Set(operations.map(({ namespace }) => namespace));
   return [...names].map((name) => {

@@ -35,7 +35,7 @@ export function readRun(path: string): RecordedRun {
   return { history, events };
 }
 
-/** Writes a text; creates its folder if necessary. */
+/** Writes a text file, creating its directory if necessary. */
 export function writeText(path: string, text: string): void {
   makeFolderOf(path);
   writeFileSync(path, text);

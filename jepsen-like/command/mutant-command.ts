@@ -49,7 +49,7 @@ function nameOf({ name }: Mutant): string {
   return name;
 }
 
-/** Lets the bundler read the changed text instead of the file. */
+/** A bundler plugin that substitutes the mutated source for the file. */
 function inPlaceOf({ path, text }: MutatedFile): Plugin {
   const changed = resolve(root, path);
   return {

@@ -236,7 +236,7 @@ function wrong(option: string, allowed: string, given: string): UsageError {
   return new UsageError(`--${option} must be ${allowed}, not ${JSON.stringify(given)}`);
 }
 
-/** `count` seeds from `first` on; 0 follows the greatest 32-bit number. */
+/** `count` consecutive seeds from `first`, wrapping around at 32 bits. */
 export function* seedsFrom(first: number, count: number): Generator<number> {
   for (let i = 0; i < count; i++) yield first + i > seedMax ? (first + i) % 2 ** 32 : first + i;
 }

@@ -124,7 +124,7 @@ type Minimal = {
   };
 };
 
-/** The first failure, with as few faults as it needs. */
+/** Shrinks the first failure to a minimal set of faults. */
 function minimize(totals: Totals, given: Plan | undefined): Minimal | undefined {
   const [failure] = totals.failures;
   const scenario = scenarioOf(totals.scenario);

@@ -12,13 +12,13 @@ import { faultNames } from "../scenarios/faults.js";
 
 export type Failure = {
   readonly seed: number;
-  /** The invariant of PROTOCOL §10 or the checker of histories that found it. */
+  /** The invariant (PROTOCOL §10) or history checker that failed. */
   readonly invariant: string;
   readonly message: string;
   readonly replay: string;
 };
 
-/** In a swarm of at least this many seeds, everything must happen at least once. */
+/** In a swarm of at least this many seeds, every coverage event must occur at least once. */
 const gateSeeds = 150;
 
 /** The sums over all seeds of a run. */

@@ -122,7 +122,7 @@ function checkNamespace(
   throw new Violation("admin", `the history of a namespace is ${verdict.kind}:\n${lines}`);
 }
 
-/** All answers to one request are the same. */
+/** All responses to one request must be identical. */
 function checkOnce(operations: readonly AdminOperation[]): void {
   for (const operation of operations) {
     const [first] = operation.replies;

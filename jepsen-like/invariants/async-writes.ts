@@ -19,7 +19,7 @@ export type Loss = Pick<LossRecord, "shard" | "toEpoch" | "keptThrough"> & {
   readonly kept?: readonly string[];
 };
 
-/** Whether a loss is one of the shard that had an operation's key. */
+/** Whether a loss record applies to the shard that owned an operation's key. */
 export function isLossOf(
   { shard, slots, kept }: Loss,
   { namespace, key, answer }: Operation,
@@ -30,7 +30,7 @@ export function isLossOf(
   return slots.lo <= slot && slot <= slots.hi;
 }
 
-/** A record that an acknowledged write proves or a read shows, and the operation that says so. */
+/** A record that was acknowledged or read, and the operation that observed it. */
 type Mark = {
   readonly operation: Operation;
   readonly epoch: number;
@@ -38,8 +38,8 @@ type Mark = {
 };
 
 /**
- * Checks that every read shows all writes acknowledged before it began, except for those that a
- * loss record in between gives up. For one key that is never evicted and does not expire.
+ * Checks that every read shows all writes acknowledged before it began, except for those that an
+ * intervening loss record covers. For one key that is never evicted and does not expire.
  */
 export function checkAsyncLosses(operations: readonly Operation[], losses: readonly Loss[]): void {
   const writes = operations.flatMap((operation) => writeMark(operation) ?? []);

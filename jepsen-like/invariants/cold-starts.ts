@@ -10,10 +10,10 @@ import type { SimCluster } from "../world/sim/sim-cluster.js";
 import type { SimNode } from "../world/sim/sim-node.js";
 import { countCheck, Violation } from "./violation.js";
 
-/** A shard that has no primary which may serve. */
+/** A period in which a shard has no serving primary. */
 type Outage = { readonly since: number; isRegionLost: boolean };
 
-/** Follows the control state, and checks each shard that begins empty. */
+/** Watches the control state and checks each cold start. */
 export class ColdStartWatch {
   readonly #cluster: SimCluster;
   readonly #outages = new Map<ShardId, Outage>();
@@ -31,7 +31,7 @@ export class ColdStartWatch {
       if (isNew && shard.coldEpoch === shard.epoch && shard.restored?.epoch !== shard.epoch) {
         countCheck("I31");
         this.#checkTimeout(last, before);
-        // A script may lose single messages of a link that is open.
+        // A scenario may drop individual messages on a connected link.
         if (this.#cluster.network.intercept === undefined) checkShard(this.#cluster, last, before);
       }
       this.#note(shard, state);
@@ -44,7 +44,7 @@ export class ColdStartWatch {
       return;
     }
     const outage = this.#outages.get(shard.id) ?? { since: this.#cluster.now, isRegionLost: false };
-    // A replica that may serve again ends the loss of its region.
+    // The region is no longer lost once one of its replicas can serve again.
     if (shard.inSync.some((member) => isEligible(state.nodes, member))) outage.isRegionLost = false;
     outage.isRegionLost ||= isRegionLost(this.#cluster, shard, state);
     this.#outages.set(shard.id, outage);
@@ -55,7 +55,7 @@ export class ColdStartWatch {
     if (outage?.isRegionLost !== true || settings.home === "" || settings.givenUp !== "") return;
     if (!shard.inSync.some((member) => isCurrent(nodes, member))) return;
     const waitedMs = this.#cluster.now - outage.since;
-    // The leader's clock may be fast, and it may have applied the fence before anybody looked.
+    // The leader's clock may be fast, and it may have applied the fence before this checker saw it.
     if (waitedMs >= 0.9 * settings.regionPatienceMs - 500) return;
     const when = `${waitedMs.toFixed(0)} ms after its region was lost`;
     throw new Violation("I31", `shard ${shard.id} begins empty ${when}`);
@@ -63,7 +63,8 @@ export class ColdStartWatch {
 }
 
 /**
- * Whether all nodes in the regions of a shard's in-sync replicas are fenced, and down or cut off.
+ * Whether all nodes in the regions of a shard's in-sync replicas are fenced, and down or
+ * partitioned.
  */
 function isRegionLost(cluster: SimCluster, { inSync }: Shard, { nodes }: ControlState): boolean {
   const leader = cluster.leader();
@@ -76,7 +77,7 @@ function isRegionLost(cluster: SimCluster, { inSync }: Shard, { nodes }: Control
   });
 }
 
-/** The most by which the wall clocks of two machines may differ. */
+/** The maximum wall clock skew between machines. */
 const wallsApartMs = 60_000;
 
 function checkShard(cluster: SimCluster, shard: Shard, before: ControlState): void {

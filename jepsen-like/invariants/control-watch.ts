@@ -27,7 +27,7 @@ export class ControlWatch {
     return this.#newest;
   }
 
-  /** Checks a node after it did something. */
+  /** Checks a node after each of its steps. */
   check(node: SimNode): void {
     const state = node.running?.driver.state;
     if (state === undefined) {
@@ -45,8 +45,8 @@ export class ControlWatch {
   }
 
   /**
-   * Checks a process that was replaced while it lived: what it applies is committed too, and may be
-   * new to all others.
+   * Checks a replaced process that is still running. Its applied entries are committed too, and may
+   * not have reached any other node.
    */
   checkReplaced({ driver }: RunningNode): void {
     const { state } = driver;

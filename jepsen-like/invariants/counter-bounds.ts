@@ -10,14 +10,15 @@ type Growth = { readonly at: number; readonly sum: number };
 
 /**
  * Checks one counter; every delta is above 0.
- * @param kept when nothing acknowledged may be lost: when its shard started empty
+ * @param kept the shard's cold start times; given only if no acknowledged write may otherwise be
+ * lost
  */
 export function checkCounterBounds(
   operations: readonly Operation[],
   kept: readonly number[] | undefined,
 ): void {
   const increments = operations.filter(({ action }) => action.f === "increment");
-  // Nobody deletes a counter, but a history's file uses a delete for what a cold start lost.
+  // Clients never delete counters, but history files represent a cold start as a delete.
   const deletes = operations.flatMap(({ action, invokedAt }) =>
     action.f === "delete" ? [invokedAt] : [],
   );

@@ -7,20 +7,20 @@ import { demand } from "./violation.js";
 /** A primary that could not get a lease between two times. */
 export type CutOff = {
   readonly node: string;
-  /** The shards that it led, with its epochs. */
+  /** The shards for which it was primary, with their epochs. */
   readonly shards: ReadonlyMap<number, number>;
   readonly from: number;
   readonly to: number;
   /** The longest lease that the cluster had meanwhile. */
   readonly leaseMs: number;
-  /** Clients that asked only this node. */
+  /** Clients that contacted only this node. */
   readonly probes: readonly number[];
 };
 
 /** The results of the probes' operations that began after a lease was over. */
 export type CutOffCounts = { readonly answered: number; readonly refused: number };
 
-/** Tolerances for the clock's rate, and for the late note of when the links were cut. */
+/** Tolerances for clock drift, and for the delay in recording the start of the partition. */
 const drift = 1.02;
 const noticedMs = 50;
 

@@ -37,7 +37,7 @@ export type WorldFacts = {
    * if this one comes late and the primary is lost, items live longer by as much.
    */
   readonly heldMs?: number;
-  /** The losses of failovers; undefined = unknown, and asynchronous losses are not judged. */
+  /** The losses of failovers; undefined = unknown, and asynchronous losses are not checked. */
   readonly losses?: readonly Loss[];
 };
 

@@ -182,7 +182,7 @@ class Search<State, Op> {
     return moves;
   }
 
-  /** Whether another state than the present one would change the operation's result. */
+  /** Whether the operation's result would differ in another state. */
   #notices(operation: Op, state: State): boolean {
     const then = this.#model.step(state, operation);
     if (then === undefined) return false;

@@ -91,7 +91,7 @@ function missingShard(cluster: SimCluster): string | undefined {
   return undefined;
 }
 
-/** With a home region, every region has each shard, and none has it twice without need. */
+/** With a home region, every region has a replica of each shard, and no redundant ones. */
 function missingFollower(shard: Shard, { nodes, settings }: ControlState): string | undefined {
   if (settings.home === "") return undefined;
   const regions = new Set([...nodes.values()].filter(holdsItems).map(({ region }) => region));

@@ -34,7 +34,7 @@ function isSeen({ row }: LoadRead, oldest: number, newest: number): boolean {
   return false;
 }
 
-/** A lease is void once another caller has the key's next one. */
+/** A load lease is revoked once another caller gets the next lease on the key. */
 function checkSingleLoads({ reads, fills }: LoadHistory): void {
   const leases = reads.filter(({ lease }) => lease !== undefined);
   for (const fill of fills) {

@@ -7,7 +7,7 @@ import { slotCount } from "../../src/model/slot.js";
 import type { ShardView } from "../../src/sdk/map/shard-view.js";
 import { demand } from "./violation.js";
 
-/** The part of a map that is judged, the same for clients and nodes. */
+/** The checked fields of a shard map, common to clients and nodes. */
 export type WatchedMap = {
   readonly mapVersion: number;
   readonly shards: readonly Omit<ShardView, "primaryAddress">[];

@@ -6,7 +6,7 @@ import { type Operation, operationText } from "../history.js";
 import { isLossOf, type Loss } from "./async-writes.js";
 import { demand } from "./violation.js";
 
-/** The facts needed to judge a member. */
+/** The facts needed to check a member. */
 export type MemberFacts = {
   /** When the member's shard started empty. */
   readonly coldStarts: readonly number[];

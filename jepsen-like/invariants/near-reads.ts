@@ -14,7 +14,7 @@ export type NearAnswer = {
   readonly value: string;
   readonly version: number;
   readonly tags: readonly string[];
-  /** True milliseconds. */
+  /** Simulator time in milliseconds, without clock drift. */
   readonly at: number;
 };
 

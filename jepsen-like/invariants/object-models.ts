@@ -75,7 +75,7 @@ function isBlind({ action: { f } }: KeyEvent): boolean {
   return f === "set" || f === "delete";
 }
 
-/** Whether the value may be the one that cas named, but under another version. */
+/** Whether the CAS may have found its expected value under a different version. */
 function metOtherVersion(
   { fromVersion }: Extract<Action, { f: "cas" }>,
   answer: Result | undefined,

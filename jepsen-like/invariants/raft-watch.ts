@@ -11,18 +11,20 @@ import { type InvariantName, Violation } from "./violation.js";
 export class RaftWatch {
   #lost = new GroupChecker();
   #checker = this.#lost;
-  /** The current group has the terms from here on. */
+  /** The first term of the current group. */
   #firstTerm = 0;
   readonly #boots = new Map<NodeId, number>();
 
-  /** A new group began with a snapshot. Survivors of the old group are judged with the old one. */
+  /**
+   * A new group began with a snapshot. Survivors of the old group are checked against the old one.
+   */
   recovered(snapshot: { readonly lastIndex: number; readonly lastTerm: number }): void {
     this.#lost = this.#checker;
     this.#checker = new GroupChecker(snapshot.lastIndex);
     this.#firstTerm = snapshot.lastTerm;
   }
 
-  /** Checks a node after it did something. */
+  /** Checks a node after each of its steps. */
   check(node: SimNode): void {
     const { running } = node;
     if (running === undefined) return;

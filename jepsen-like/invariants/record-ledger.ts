@@ -16,7 +16,7 @@ export type LedgerRecord = {
   readonly name: string;
   /** `clientId/requestSeq`; empty without an identity. */
   readonly identity: string;
-  /** The epoch that continued without it; 0 while it is valid. */
+  /** The epoch that discarded the record; 0 while it is valid. */
   lostAt: number;
   /** How it was acknowledged to clients: not at all, by the primary, or by all in-sync replicas. */
   acked: "no" | "async" | "insync";
@@ -34,12 +34,12 @@ export type EpochStart = {
   readonly beginning: "kept" | "cold";
   /**
    * The last epoch up to this one that began with an empty log, even if its primary died before it
-   * began; 0 = none. It gave up everything older.
+   * began; 0 = none. It discarded everything older.
    */
   readonly coldAt: number;
   /**
-   * The last epoch up to this one in which a follower took over; 0 = none. It gave up what only the
-   * copies of the lost region had.
+   * The last epoch up to this one in which a read replica was promoted; 0 = none. It discarded
+   * records that only the replicas of the lost region had.
    */
   readonly staleAt?: number;
   /** The last sequence of its replica before. */
@@ -134,7 +134,8 @@ export class RecordLedger {
       ledger.standing.push(record.sequence);
       if (record.lostAt !== 0) revived.push(record);
     }
-    // An epoch in between had given them up, but died before the current replica had done so.
+    // An intermediate epoch discarded these records, but ended before this replica rolled them
+    // back.
     for (const record of revived) {
       record.lostAt = 0;
       this.#claimIdentity(ledger, shard, record);
@@ -200,7 +201,7 @@ export class RecordLedger {
     return ledger.epochs.findLast((start) => start.ordinal <= ordinal)?.epoch ?? 0;
   }
 
-  /** The first later epoch that continued without a sequence; 0 = none. */
+  /** The first later epoch that discarded a sequence; 0 = none. */
   #supersededBy(ledger: ShardLedger, sequence: number): number {
     const ordinal = ordinalOf(sequence as never);
     const later = ledger.epochs.find(
@@ -259,7 +260,7 @@ function boundsOf(epochs: readonly EpochStart[], start: EpochStart): Map<number,
   return bounds;
 }
 
-/** Whether the log itself gave up everything of the epoch `born`. */
+/** Whether the Raft log records that all data of epoch `born` was discarded. */
 function gaveAllUp({ beginning, coldAt, staleAt = 0 }: EpochStart, born: number): boolean {
   return beginning === "cold" || coldAt > born || staleAt > born;
 }

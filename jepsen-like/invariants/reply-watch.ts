@@ -118,7 +118,7 @@ export class ReplyWatch {
     demand(late || node.process.observe(() => replica.hasLease()), "I7", () => {
       return `${node.driver.self} answers for shard ${shard} at epoch ${epoch} without a lease`;
     });
-    // Answers from the step that completes the release leave before the release is announced.
+    // Replies from the step that completes the release are sent before the release is announced.
     const released = this.#released.get(node.process)?.get(shard);
     demand(released !== epoch, "I13", () => {
       return `shard ${shard} answers at epoch ${epoch} after its release`;

@@ -14,7 +14,6 @@ export class ServingWatch {
   readonly #nodes: ReadonlyMap<NodeId, SimNode>;
   readonly #served = new WeakMap<RunningNode, ServedEpochs>();
   #lapses = 0;
-  /** Called when a process begins to serve a shard. */
   onBegin: (shard: ShardId, epoch: number) => void = () => undefined;
 
   constructor(nodes: ReadonlyMap<NodeId, SimNode>) {
@@ -27,8 +26,8 @@ export class ServingWatch {
   }
 
   /**
-   * Checks a process after it did something. A process can begin to serve only in its own step, so
-   * new entries are compared with all others; `thorough` also asks again about known ones.
+   * Checks a process after each step. A process can begin to serve only in its own step, so new
+   * entries are compared with all others; `thorough` also rechecks known ones.
    */
   check(running: RunningNode, thorough: boolean): void {
     const epochs = this.#of(running);

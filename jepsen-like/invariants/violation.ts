@@ -33,7 +33,7 @@ export type InvariantName =
   | "deadline"
   /** Work continues indefinitely while virtual time barely advances. */
   | "livelock"
-  /** A process ended by itself without a fault. */
+  /** A process exited without an injected fault. */
   | "crash";
 
 /** Stops a run because a guarantee was violated. */

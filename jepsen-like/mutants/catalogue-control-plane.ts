@@ -7,7 +7,7 @@ import type { Mutant } from "./mutant.js";
 export const controlPlaneMutants: readonly Mutant[] = [
   {
     name: "effective-before-all-report-it",
-    rule: "§8 Effective(v) only when every primary reported v at the present epoch (I17)",
+    rule: "§8 version v is effective only once every primary reports it in its epoch (I17)",
     at: "effective-at-all",
     change: dropped,
     scenarios: ["effective-too-soon"],
@@ -15,7 +15,7 @@ export const controlPlaneMutants: readonly Mutant[] = [
   },
   {
     name: "request-applied-again",
-    rule: "§2 admin requests are exactly-once: an applied one is answered from memory",
+    rule: "§2 admin requests are exactly-once: a retry gets the stored result",
     at: "request-once",
     change: valued("undefined"),
     scenarios: ["request-repeated"],
@@ -45,7 +45,7 @@ export const controlPlaneMutants: readonly Mutant[] = [
   },
   {
     name: "request-floor-falls",
-    rule: "§2 what may have been forgotten is refused, also once rows from before a recovery go",
+    rule: "§2 a request whose result may have been pruned is rejected, even after a recovery",
     at: "request-floor-stays",
     change: replaced("Math.max(requestFloor, first[1].index)", "first[1].index"),
     test: "test/control/commands/requests.test.ts",
@@ -60,7 +60,7 @@ export const controlPlaneMutants: readonly Mutant[] = [
   },
   {
     name: "recovery-keeps-nodes",
-    rule: "§11 all nodes come back as new ones",
+    rule: "§11 all nodes must register again after a recovery",
     at: "recovery-knows-no-node",
     change: dropped,
     scenarios: ["recovery-old-voter", "recovery-late-request"],
@@ -68,7 +68,7 @@ export const controlPlaneMutants: readonly Mutant[] = [
   },
   {
     name: "recovery-in-old-indexes",
-    rule: "§11 a new generation lies above all that the lost one had",
+    rule: "§11 a recovered cluster starts above every index and term of the lost one",
     at: "recovery-above-old-indexes",
     change: replaced(" + generationStep", ""),
     scenarios: ["recovery-late-request", "recovery-old-voter"],
@@ -76,7 +76,7 @@ export const controlPlaneMutants: readonly Mutant[] = [
   },
   {
     name: "recovery-in-old-terms",
-    rule: "§11 a new generation lies above all that the lost one had",
+    rule: "§11 a recovered cluster starts above every index and term of the lost one",
     at: "recovery-above-old-terms",
     change: replaced(" + generationStep", ""),
     scenarios: ["recovery-old-leader"],
@@ -84,7 +84,7 @@ export const controlPlaneMutants: readonly Mutant[] = [
   },
   {
     name: "entry-checksum-not-checked",
-    rule: "R7 a checksum per entry: a log that is corrupt in the middle refuses to start",
+    rule: "R7 every entry has a checksum, and a node with a corrupt log refuses to start",
     at: "entry-checksum",
     change: alwaysFalse,
     scenarios: ["bit-flips"],
@@ -92,28 +92,28 @@ export const controlPlaneMutants: readonly Mutant[] = [
   },
   {
     name: "deadline-forgotten",
-    rule: "§6.1 the leader plans anew when a moment comes that its last plan waited for",
+    rule: "§6.1 the leader replans when a deadline of its last plan passes",
     at: "plan-wakes-in-time",
     change: dropped,
     test: "test/control/leader/replanning.test.ts",
   },
   {
     name: "changed-standing-unnoticed",
-    rule: "§6.1 the leader plans anew when a node's standing changes",
+    rule: "§6.1 the leader replans when a node's status changes",
     at: "plan-follows-changes",
     change: without(3, { of: 3 }),
     test: "test/control/leader/replanning.test.ts",
   },
   {
     name: "freed-shard-unnoticed",
-    rule: "§6.1 the leader plans anew when a proposal ended",
+    rule: "§6.1 the leader replans when a proposal completes",
     at: "plan-follows-changes",
     change: without(2, { of: 3 }),
     test: "test/control/leader/replanning.test.ts",
   },
   {
     name: "answer-unnoticed",
-    rule: "§6.1 the leader plans anew when a candidate answered",
+    rule: "§6.1 the leader replans when a candidate responds",
     at: "plan-follows-answers",
     change: dropped,
     test: "test/control/leader/replanning.test.ts",
@@ -128,21 +128,21 @@ export const controlPlaneMutants: readonly Mutant[] = [
   },
   {
     name: "gone-vote-is-lost",
-    rule: "§3 R11 a vote that nobody casts passes to a living node",
+    rule: "§3 R11 a lost voter is replaced by a live node",
     at: "gone-vote-passes-on",
     change: alwaysFalse,
     test: "test/control/voter-replacement.test.ts",
   },
   {
     name: "group-shrinks-by-one-lost",
-    rule: "§3 R11 a group gets smaller only if that bears more losses",
+    rule: "§3 R11 the voter set shrinks only if that improves fault tolerance",
     at: "group-shrinks-by-two",
     change: without(1, { of: 2 }),
     test: "test/control/voter-replacement.test.ts",
   },
   {
     name: "drained-voter-keeps-its-vote",
-    rule: "§3 R11 the vote of a node that was emptied passes on when it ends",
+    rule: "§3 R11 a drained voter is replaced when it exits",
     at: "drained-voter-is-not-awaited",
     change: valued("(): boolean => false"),
     scenarios: ["votes-of-the-drained"],
@@ -150,7 +150,7 @@ export const controlPlaneMutants: readonly Mutant[] = [
   },
   {
     name: "short-absence-takes-the-vote",
-    rule: "§3 R11 a short absence takes no vote away",
+    rule: "§3 R11 a briefly unavailable voter is not replaced",
     at: "short-absence-keeps-the-vote",
     change: valued("away"),
     scenarios: ["votes-of-the-gone"],
@@ -158,7 +158,7 @@ export const controlPlaneMutants: readonly Mutant[] = [
   },
   {
     name: "majority-leaves",
-    rule: "§3 R11 a node that would take the majority with it gives its vote away first",
+    rule: "§3 R11 a voter whose exit would break the quorum is replaced first",
     at: "majority-stays",
     change: valued("true"),
     scenarios: ["votes-of-the-leaving"],
@@ -166,7 +166,7 @@ export const controlPlaneMutants: readonly Mutant[] = [
   },
   {
     name: "leaves-with-its-vote",
-    rule: "§3 R11 a node that would take the majority with it gives its vote away first",
+    rule: "§3 R11 a voter whose exit would break the quorum is replaced first",
     at: "vote-is-passed-on-first",
     change: alwaysFalse,
     test: "test/driver/departure.test.ts",

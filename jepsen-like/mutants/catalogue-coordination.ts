@@ -5,11 +5,10 @@ import type { Mutant } from "./mutant.js";
 
 const test = "test/model/coordination/coordination.test.ts";
 
-/** Mutants of locks and rate limits. */
 export const coordinationMutants: readonly Mutant[] = [
   {
     name: "fence-counts-by-itself",
-    rule: "§17 a fencing token is greater than all before it, also than those of lost records",
+    rule: "§17 a fencing token exceeds all earlier ones, including those of lost records",
     at: "fence-above-all-records",
     change: replaced("items.last + 1", "(before.holder?.fence ?? 0) + 1"),
     scenarios: ["locks-fences-grow"],
@@ -41,28 +40,28 @@ export const coordinationMutants: readonly Mutant[] = [
   },
   {
     name: "recovery-repeats-sequences",
-    rule: "§11 a recovered cluster repeats no sequence of epochs that its voter did not know",
+    rule: "§11 a recovered cluster reuses no sequence of epochs unknown to the surviving voter",
     at: "recovery-above-old-ordinals",
     change: replaced("laterOrdinal(shard.ordinal)", "shard.ordinal"),
     test: "test/control/state/recovery.test.ts",
   },
   {
     name: "lost-lock-renewed",
-    rule: "§17 a caller that has lost its lock is told so",
+    rule: "§17 renewing a lost lock fails",
     at: "a-lost-lock-is-not-renewed",
     change: dropped,
     test,
   },
   {
     name: "lock-taken-by-nobody",
-    rule: "§17 a late attempt of a caller that has left takes no lock",
+    rule: "§17 a delayed request from a cancelled caller acquires no lock",
     at: "who-left-does-not-come-back",
     change: dropped,
     test,
   },
   {
     name: "lock-out-of-order",
-    rule: "§17 callers get a lock in the order in which they came",
+    rule: "§17 locks are granted in arrival order",
     at: "locks-wait-in-order",
     change: replaced("ahead === 0", "holder === undefined"),
     test,
@@ -83,35 +82,35 @@ export const coordinationMutants: readonly Mutant[] = [
   },
   {
     name: "lock-evicted",
-    rule: "§17 a namespace that may evict takes no locks",
+    rule: "§17 locks are rejected in a namespace that evicts",
     at: "locks-are-never-evicted",
     change: replaced('eviction !== "none"', "false"),
     test,
   },
   {
     name: "lock-without-copies",
-    rule: "§17 a namespace that acknowledges without copies takes no locks",
+    rule: "§17 locks are rejected in an asynchronously replicated namespace",
     at: "locks-have-copies",
     change: replaced('writeConcern !== "insync" || minInSync < 2', "false"),
     test,
   },
   {
     name: "lock-expires-early",
-    rule: "§17 a namespace whose items may expire before their time takes no locks and limits",
+    rule: "§17 locks and rate limits are rejected where items may expire early",
     at: "no-early-expiry",
     change: replaced("share === 0 || (config.ttlMaxMs > 0 && ttl > config.ttlMaxMs + 1)", "false"),
     test,
   },
   {
     name: "purge-counts-as-done",
-    rule: "I23 a receipt for all copies waits until the caches in front have confirmed",
+    rule: "I23 an invalidation with wait=all waits for proxy and CDN purges",
     at: "pages-never-lapse",
     change: replaced("neverLapses ?", "false ?"),
     test: "test/purge/purge.test.ts",
   },
   {
     name: "joined-marks-end-early",
-    rule: "§17 never more than `max` events pass within a period",
+    rule: "§17 at most `max` events are allowed per period",
     at: "joined-marks-count-longer",
     change: replaced("last.at = at", "last.at = last.at"),
     test,

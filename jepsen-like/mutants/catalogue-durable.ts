@@ -14,7 +14,7 @@ export const durableMutants: readonly Mutant[] = [
   },
   {
     name: "damaged-journal-exact",
-    rule: "§21 a damaged journal is no exact offer",
+    rule: "§21 a damaged journal is not an exact offer",
     at: "damage-is-never-exact",
     change: dropped,
     scenarios: ["journal-damaged"],
@@ -358,7 +358,7 @@ export const durableMutants: readonly Mutant[] = [
   },
   {
     name: "recovery-without-gap",
-    rule: "§21 a doubtful recovery records what it may lack",
+    rule: "§21 an uncertain recovery records the range that may be missing",
     at: "doubtful-recovery-leaves-a-gap",
     change: valued("reopened"),
     scenarios: ["disk-returns-after-the-recovery"],
@@ -406,7 +406,7 @@ export const durableMutants: readonly Mutant[] = [
   },
   {
     name: "base-without-room",
-    rule: "§21 a base begins only if it fits",
+    rule: "§21 a base is written only if the disk has space for it",
     at: "base-awaits-room",
     change: dropped,
     scenarios: ["disk-fills-up"],

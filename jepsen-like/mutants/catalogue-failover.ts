@@ -19,7 +19,7 @@ import type { Mutant } from "./mutant.js";
 const handOver: readonly Mutant[] = [
   {
     name: "transfer-without-release",
-    rule: "§7 only a leader that itself heard the Release proposes the Transfer",
+    rule: "§7 only a leader that has received the Release proposes the Transfer",
     at: "release-first",
     change: replaced(";", " ?? { lastSequence: 0 };"),
     scenarios: ["hand-over-without-release"],
@@ -35,7 +35,7 @@ const handOver: readonly Mutant[] = [
   },
   {
     name: "release-before-all-have-it",
-    rule: "§7 a primary releases when every in-sync member has everything",
+    rule: "§7 a primary releases only once every in-sync replica has caught up",
     at: "release-when-all-have-it",
     change: without(1, { of: 2 }),
     scenarios: ["hand-over-behind"],
@@ -43,7 +43,7 @@ const handOver: readonly Mutant[] = [
   },
   {
     name: "release-during-the-takeover-wait",
-    rule: "§6.4 a primary that still waits must not release: its successor waits for nobody",
+    rule: "§6.4 a primary cannot release during its takeover wait, which a successor would skip",
     at: "release-after-wait",
     change: alwaysTrue,
     scenarios: ["hand-over-while-waiting"],
@@ -92,7 +92,7 @@ const handOver: readonly Mutant[] = [
   },
   {
     name: "hand-over-never-given-up",
-    rule: "§7 a hand-over whose target is gone is aborted",
+    rule: "§7 a handover whose target is gone is aborted",
     at: "hand-over-ends",
     change: alwaysFalse,
     scenarios: ["hand-over-target-dies"],
@@ -100,7 +100,7 @@ const handOver: readonly Mutant[] = [
   },
   {
     name: "leaves-without-handing-over",
-    rule: "§6 SIGTERM is a planned hand-over of everything the node leads",
+    rule: "§6 SIGTERM hands over every shard for which the node is primary",
     at: "leave-after-hand-over",
     change: valued("now >= 0"),
     scenarios: ["hand-over-planned-end"],
@@ -108,7 +108,7 @@ const handOver: readonly Mutant[] = [
   },
   {
     name: "leadership-for-a-replaced-store",
-    rule: "§7 a leader that leaves hands over to a voter that can win the election",
+    rule: "§7 a stopping leader transfers leadership to a voter that can win the election",
     at: "successor-can-lead",
     change: without(2, { of: 2 }),
     test: "test/driver/departure.test.ts",
@@ -126,7 +126,7 @@ const failover: readonly Mutant[] = [
   },
   {
     name: "loss-not-recorded",
-    rule: "§6.6 no loss is silent",
+    rule: "§6.6 every data loss is recorded",
     at: "loss-is-recorded",
     change: alwaysFalse,
     scenarios: ["failover-loses-async"],
@@ -142,7 +142,7 @@ const failover: readonly Mutant[] = [
   },
   {
     name: "loss-claims-too-much-kept",
-    rule: "§6.6 keptThrough is what the new primary had",
+    rule: "§6.6 keptThrough is the new primary's last sequence",
     at: "loss-from-where",
     change: replaced("chosen.position", "chosen.position + 1"),
     scenarios: ["failover-loses-async"],
@@ -150,7 +150,7 @@ const failover: readonly Mutant[] = [
   },
   {
     name: "cold-start-at-once",
-    rule: "§6.7 a copy that may come back is awaited for coldAfterMs",
+    rule: "§6.7 a replica that may come back is awaited for coldAfterMs",
     at: "cold-start-waits",
     change: alwaysFalse,
     scenarios: ["failover-awaits-copies"],
@@ -158,7 +158,7 @@ const failover: readonly Mutant[] = [
   },
   {
     name: "the-shorter-copy-follows",
-    rule: "§6.2 the greatest last sequence follows",
+    rule: "§6.2 the replica with the highest sequence is promoted",
     at: "longest-copy-follows",
     change: replaced(
       "b.answer.position - a.answer.position",
@@ -177,7 +177,7 @@ const failover: readonly Mutant[] = [
   },
   {
     name: "dropped-at-once",
-    rule: "§7 old copies are dropped two leases after the entry",
+    rule: "§7 old replicas are dropped two leases after the entry",
     at: "drop-after-leases",
     change: replaced("after(now, 2 * state.settings.leaseWaitMs)", "now"),
     scenarios: ["hand-over-drops-late"],
@@ -185,7 +185,7 @@ const failover: readonly Mutant[] = [
   },
   {
     name: "rounds-begin-anew",
-    rule: "§7 a process that joins again numbers its reports on from the old copy's",
+    rule: "§7 a rejoining process continues the report numbers of its previous replica",
     at: "rounds-outlast-the-copy",
     change: dropped,
     scenarios: ["move-to-a-former-copy"],
@@ -193,7 +193,7 @@ const failover: readonly Mutant[] = [
   },
   {
     name: "removed-copy-still-read",
-    rule: "§7 an old copy serves no reads until it is dropped",
+    rule: "§7 a removed replica serves no reads while it awaits deletion",
     at: "removed-copy-is-silent",
     change: without(1, { of: 2 }),
     scenarios: ["hand-over-drops-late"],

@@ -6,7 +6,7 @@ import type { Mutant } from "./mutant.js";
 export const hotKeyMutants: readonly Mutant[] = [
   {
     name: "near-reads-forgotten",
-    rule: "§15 what near caches answer counts, or a treated key looks cold and flaps",
+    rule: "§15 near cache hits count as reads, or a hot key would look cold and flap",
     at: "near-reads-count",
     change: replaced(" + use.nearReads", ""),
     scenarios: ["hot-key-lasts"],
@@ -14,7 +14,7 @@ export const hotKeyMutants: readonly Mutant[] = [
   },
   {
     name: "rewritten-key-kept",
-    rule: "§15 a key that is written as often as it is read is not kept near",
+    rule: "§15 a key that is written as often as it is read is not near-cached",
     at: "rewritten-is-not-kept",
     change: alwaysTrue,
     scenarios: ["hot-key-rewritten"],
@@ -22,7 +22,7 @@ export const hotKeyMutants: readonly Mutant[] = [
   },
   {
     name: "strict-read-from-kept-value",
-    rule: "§15 a kept value answers only reads that allow an age",
+    rule: "§15 a cached value serves only reads that allow staleness",
     at: "hot-key-read-allows-age",
     change: replaced("return undefined", "options = {}"),
     scenarios: ["hot-key-read-strictly"],
@@ -30,7 +30,7 @@ export const hotKeyMutants: readonly Mutant[] = [
   },
   {
     name: "remembered-for-ever",
-    rule: "§15 a remembered answer is no older than its reader allows",
+    rule: "§15 a cached response respects the reader's staleness bound",
     at: "remembered-is-recent",
     change: alwaysFalse,
     scenarios: ["remembered-read-age"],

@@ -6,7 +6,7 @@ import type { Mutant } from "./mutant.js";
 export const leaseChangeMutants: readonly Mutant[] = [
   {
     name: "longer-lease-not-waited-for",
-    rule: "§4 a longer lease is waited for before it is granted",
+    rule: "§4 the takeover wait grows before a longer lease is granted",
     at: "longer-lease-is-awaited-first",
     change: alwaysFalse,
     scenarios: ["lease-raised"],
@@ -14,7 +14,7 @@ export const leaseChangeMutants: readonly Mutant[] = [
   },
   {
     name: "shorter-wait-at-once",
-    rule: "§4 a shorter lease is granted before less is waited for",
+    rule: "§4 a shorter lease is granted before the takeover wait shrinks",
     at: "shorter-lease-is-awaited-last",
     change: whenTrueOnly,
     scenarios: ["lease-lowered"],
@@ -22,7 +22,7 @@ export const leaseChangeMutants: readonly Mutant[] = [
   },
   {
     name: "healthy-judged-by-new-lease",
-    rule: "§4 nobody is judged by a lease that it does not know yet",
+    rule: "§4 failure detection uses a new lease duration only once the node has received it",
     at: "silence-counts-anew",
     change: alwaysFalse,
     scenarios: ["lease-lowered-under-the-healthy"],

@@ -46,7 +46,7 @@ export const leaseMutants: readonly Mutant[] = [
   },
   {
     name: "given-up-lease-goes-on",
-    rule: "§4 giving up",
+    rule: "§4 a relinquished lease ends immediately",
     at: "lease-given-up",
     change: dropped,
     scenarios: ["lease-gives-up", "swarm"],
@@ -54,7 +54,7 @@ export const leaseMutants: readonly Mutant[] = [
   },
   {
     name: "give-up-without-heartbeat-seq",
-    rule: "§4 giving up names the heartbeat ⚑",
+    rule: "§4 relinquishing a lease identifies the heartbeat ⚑",
     at: "give-up-is-newest",
     change: without(2, { of: 2 }),
     scenarios: ["lease-gave-up-before", "swarm"],

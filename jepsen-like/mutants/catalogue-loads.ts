@@ -6,7 +6,7 @@ import type { Mutant } from "./mutant.js";
 export const loadMutants: readonly Mutant[] = [
   {
     name: "set-keeps-the-lease",
-    rule: "PROTOCOL §C4 a lease ends with any write of its key",
+    rule: "PROTOCOL §C4 any write to a key revokes its load lease",
     at: "set-ends-load",
     change: dropped,
     scenarios: ["load-overtaken-by-set"],
@@ -14,7 +14,7 @@ export const loadMutants: readonly Mutant[] = [
   },
   {
     name: "fill-without-stamp",
-    rule: "PROTOCOL §C4 a fill is stored if its stamp beats those of key, tags and namespace",
+    rule: "PROTOCOL §C4 a fill must be newer than its key, tag and namespace invalidations",
     at: "fill-is-dated",
     change: valued("undefined"),
     scenarios: ["load-overtaken-by-tag"],
@@ -22,7 +22,7 @@ export const loadMutants: readonly Mutant[] = [
   },
   {
     name: "dead-lease-fills",
-    rule: "PROTOCOL §C4 the lease of the present caller alone can be redeemed",
+    rule: "PROTOCOL §C4 only the current lease holder can fill a key",
     at: "fill-needs-load-lease",
     change: valued("lease === undefined"),
     scenarios: ["load-lease-ran-out"],
@@ -38,7 +38,7 @@ export const loadMutants: readonly Mutant[] = [
   },
   {
     name: "soft-invalidation-forgotten",
-    rule: "PROTOCOL §C3 whoever takes no stale value misses what was invalidated softly",
+    rule: "PROTOCOL §C3 a read that rejects stale values misses softly invalidated items",
     at: "soft-is-noted",
     change: dropped,
     scenarios: ["load-after-soft-invalidation"],
@@ -46,7 +46,7 @@ export const loadMutants: readonly Mutant[] = [
   },
   {
     name: "leases-not-in-the-tables",
-    rule: "PROTOCOL §C4 hand-overs carry the leases",
+    rule: "PROTOCOL §C4 handovers carry the leases",
     at: "tables-load-leases",
     change: dropped,
     scenarios: ["load-during-hand-over"],
@@ -54,7 +54,7 @@ export const loadMutants: readonly Mutant[] = [
   },
   {
     name: "fill-answers-before-its-copies",
-    rule: "PROTOCOL §C4 a fill answers who waits once it has reached the namespace's concern",
+    rule: "PROTOCOL §C4 waiters get a fill only once it meets the write concern",
     at: "fill-waits-for-copies",
     change: valued("0"),
     scenarios: ["load-answered-unacked"],
@@ -62,7 +62,7 @@ export const loadMutants: readonly Mutant[] = [
   },
   {
     name: "void-lease-blocks-the-next",
-    rule: "PROTOCOL §C4 when a lease dies, the first of those who wait gets the next",
+    rule: "PROTOCOL §C4 when a lease is revoked, the first waiter gets the next one",
     at: "void-load-lease-is-free",
     change: without(3, { of: 3 }),
     scenarios: ["load-lease-void-at-once"],
@@ -78,7 +78,7 @@ export const loadMutants: readonly Mutant[] = [
   },
   {
     name: "permits-never-return",
-    rule: "PROTOCOL §C5 a permit comes back with its load",
+    rule: "PROTOCOL §C5 a permit is released when its load ends",
     at: "permit-returns-with-load",
     change: dropped,
     scenarios: ["origin-cold-start"],
@@ -86,7 +86,7 @@ export const loadMutants: readonly Mutant[] = [
   },
   {
     name: "permits-stay-with-the-former-primary",
-    rule: "PROTOCOL §C5 a new primary tells the one before of a load's end",
+    rule: "PROTOCOL §C5 a new primary reports finished loads to the previous one",
     at: "permit-returns-after-hand-over",
     change: dropped,
     scenarios: ["origin-loads-during-hand-over", "origin-loads-during-merge"],
@@ -94,7 +94,7 @@ export const loadMutants: readonly Mutant[] = [
   },
   {
     name: "lost-loads-forgotten",
-    rule: "PROTOCOL §C5 the loads of a dead node's clients count until the longest time is over",
+    rule: "PROTOCOL §C5 loads through a dead node count until the maximum load time passes",
     at: "lost-loads-count",
     change: dropped,
     scenarios: ["origin-node-killed"],
@@ -109,21 +109,21 @@ export const loadMutants: readonly Mutant[] = [
   },
   {
     name: "permits-lent-twice",
-    rule: "PROTOCOL §C5 a permit is lent to one node at a time",
+    rule: "PROTOCOL §C5 a permit is granted to one node at a time",
     at: "lent-permits-are-gone",
     change: valued("room"),
     test: "test/control/origin/loans.test.ts",
   },
   {
     name: "older-permits-count",
-    rule: "PROTOCOL §C5 the newest confirmation says what a node may use",
+    rule: "PROTOCOL §C5 the latest confirmation determines a node's permits",
     at: "newest-permits-count",
     change: dropped,
     test: "test/control/origin/loans.test.ts",
   },
   {
     name: "unreported-loads-forgotten",
-    rule: "PROTOCOL §C5 a new leader counts what no node reports as lost",
+    rule: "PROTOCOL §C5 a new leader counts unreported permits as lost",
     at: "unreported-loads-count",
     change: dropped,
     test: "test/control/origin/loans.test.ts",

@@ -31,7 +31,7 @@ export const mergeMutants: readonly Mutant[] = [
   },
   {
     name: "merge-keeps-old-copies",
-    rule: "§7 a node joins or drops its copies before it acts under the new map",
+    rule: "§7 a node merges or drops its replicas before it uses the new map",
     at: "replaced-copy-goes",
     change: alwaysFalse,
     scenarios: ["merge-carries-all"],
@@ -39,7 +39,7 @@ export const mergeMutants: readonly Mutant[] = [
   },
   {
     name: "merge-of-a-lagging-copy",
-    rule: "§7 only copies that stand at the release are joined",
+    rule: "§7 only replicas that have reached the release are merged",
     at: "merged-at-the-release",
     change: without(4, { of: 4 }),
     scenarios: ["merge-follower-lags"],
@@ -47,7 +47,7 @@ export const mergeMutants: readonly Mutant[] = [
   },
   {
     name: "merge-forgets-requests",
-    rule: "§5 a merged shard knows what the requests of its parts did",
+    rule: "§5 a merged shard keeps the deduplication state of its parts",
     at: "merged-knows-requests",
     change: valued("[]"),
     scenarios: ["merge-carries-all"],
@@ -55,7 +55,7 @@ export const mergeMutants: readonly Mutant[] = [
   },
   {
     name: "merge-revives-the-dead",
-    rule: "§7 an item is judged by the invalidations of its own part",
+    rule: "§7 an item is checked against the invalidations of its original shard",
     at: "merged-without-the-dead",
     change: dropped,
     scenarios: ["merge-leaves-the-dead"],
@@ -63,7 +63,7 @@ export const mergeMutants: readonly Mutant[] = [
   },
   {
     name: "merge-takes-late-loads",
-    rule: "§7 a load that began before a merge comes too late",
+    rule: "§7 a load that began before a merge is rejected",
     at: "merge-ends-loads",
     change: valued("this.keyStamps.at(hash)"),
     scenarios: ["merge-leaves-the-dead"],
@@ -71,7 +71,7 @@ export const mergeMutants: readonly Mutant[] = [
   },
   {
     name: "merge-freshens-the-stale",
-    rule: "§7 what was stale stays stale",
+    rule: "§7 stale items remain stale after a merge",
     at: "merged-stale-stays-stale",
     change: valued("undefined"),
     test: "test/cache/merge.test.ts",
@@ -85,7 +85,7 @@ export const mergeMutants: readonly Mutant[] = [
   },
   {
     name: "merge-spares-dirty-items",
-    rule: "§14 a dirty item that was invalidated dies once it is clean",
+    rule: "§14 an invalidated dirty item is removed once it is flushed",
     at: "merged-dirty-stays-killed",
     change: without(2, { of: 2 }),
     test: "test/cache/merge.test.ts",
@@ -100,7 +100,7 @@ export const mergeMutants: readonly Mutant[] = [
   },
   {
     name: "merge-moves-the-clock-of-steps",
-    rule: "§7 steps go on by the clock that their slot had",
+    rule: "§7 atomic operations keep using their slot's previous clock",
     at: "steps-keep-their-clock",
     change: valued("0"),
     scenarios: ["merge-of-two-clocks"],
@@ -115,7 +115,7 @@ export const mergeMutants: readonly Mutant[] = [
   },
   {
     name: "merge-forgets-losses",
-    rule: "§7 a session hears of a write that a part had lost",
+    rule: "§7 a session is notified of a write that was lost before the merge",
     at: "merged-knows-losses",
     change: replaced(" || store.hadLost(slotOf(key), one)", ""),
     scenarios: ["merge-keeps-sessions"],
@@ -123,7 +123,7 @@ export const mergeMutants: readonly Mutant[] = [
   },
   {
     name: "tables-without-merged-past",
-    rule: "§7 a new copy gets what is left of the parts",
+    rule: "§7 a new replica receives the retained state of the merged shards",
     at: "tables-merged-past",
     change: dropped,
     scenarios: ["merge-keeps-sessions"],
@@ -131,7 +131,7 @@ export const mergeMutants: readonly Mutant[] = [
   },
   {
     name: "halves-forget-merges",
-    rule: "§7 both halves of a merged shard keep what is left of its parts",
+    rule: "§7 both halves of a split inherit the retained state of earlier merges",
     at: "halves-know-merges",
     change: dropped,
     scenarios: ["merge-keeps-sessions"],
@@ -155,7 +155,7 @@ export const mergeMutants: readonly Mutant[] = [
   },
   {
     name: "map-keeps-a-merged-shard",
-    rule: "§9 clients get a whole map when a shard is gone",
+    rule: "§9 clients get a full map when a shard is removed",
     at: "merged-map-is-whole",
     change: dropped,
     scenarios: ["merge-frees-an-id"],
@@ -163,7 +163,7 @@ export const mergeMutants: readonly Mutant[] = [
   },
   {
     name: "requests-wait-for-a-freed-id",
-    rule: "§7 requests that wait for an id that is gone go on",
+    rule: "§7 requests that wait for a removed shard id are rerouted",
     at: "parked-follow-merges",
     change: without(2, { of: 2 }),
     scenarios: ["merge-writes"],

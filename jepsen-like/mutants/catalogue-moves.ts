@@ -15,7 +15,7 @@ import type { Mutant } from "./mutant.js";
 export const moveMutants: readonly Mutant[] = [
   {
     name: "released-shard-gives-items",
-    rule: "§C2 from its release on, no write evicts a shard's items",
+    rule: "§C2 no write evicts items from a released shard",
     at: "released-gives-no-items",
     change: valued("true"),
     scenarios: ["eviction-in-hand-over"],
@@ -23,7 +23,7 @@ export const moveMutants: readonly Mutant[] = [
   },
   {
     name: "any-copy-gives-items",
-    rule: "§C2 items that a former primary has left in the node's order are passed over",
+    rule: "§C2 eviction skips the items of a shard that is no longer primary",
     at: "only-a-primary-gives-items",
     change: valued("true"),
     scenarios: ["eviction-in-hand-over"],
@@ -31,7 +31,7 @@ export const moveMutants: readonly Mutant[] = [
   },
   {
     name: "copy-on-its-way-is-superfluous",
-    rule: "§7 a joining copy of a move stays although there are enough copies",
+    rule: "§7 a move's target replica is kept even above the replication factor",
     at: "target-is-wanted",
     change: dropped,
     scenarios: ["move-after-cancelled"],
@@ -39,7 +39,7 @@ export const moveMutants: readonly Mutant[] = [
   },
   {
     name: "move-over-with-both-copies",
-    rule: "§7 a move is done when the old copy counts for nothing",
+    rule: "§7 a move completes only once the source replica is removed or unreachable",
     at: "move-ends-without-source",
     change: alwaysTrue,
     scenarios: ["move-carries-all"],
@@ -47,7 +47,7 @@ export const moveMutants: readonly Mutant[] = [
   },
   {
     name: "moved-copy-goes-too-soon",
-    rule: "§7 the old copy stays until enough others are in sync",
+    rule: "§7 the old replica stays until enough others are in sync",
     at: "moved-copy-stays",
     change: alwaysFalse,
     scenarios: ["move-of-the-only-copy"],
@@ -55,7 +55,7 @@ export const moveMutants: readonly Mutant[] = [
   },
   {
     name: "lost-chunk-counts-as-sent",
-    rule: "§7 what was sent ahead of the walk is sent again to a copy that says where it stands",
+    rule: "§7 items sent ahead of the scan are resent when a replica reports its position",
     at: "sent-ahead-may-be-lost",
     change: dropped,
     scenarios: ["move-chunk-is-lost"],
@@ -63,7 +63,7 @@ export const moveMutants: readonly Mutant[] = [
   },
   {
     name: "lost-chunk-unnoticed",
-    rule: "§7 a copy notices the loss of items that were sent ahead of the walk",
+    rule: "§7 a replica detects the loss of items sent ahead of the scan",
     at: "ahead-of-one-position",
     change: replaced("from + 1", "from"),
     scenarios: ["move-chunk-is-lost"],
@@ -71,7 +71,7 @@ export const moveMutants: readonly Mutant[] = [
   },
   {
     name: "early-copy-reports-again",
-    rule: "§7 a copy that reports before its primary knows it is answered as soon as it does",
+    rule: "§7 an early report is handled as soon as the primary learns of the replica",
     at: "early-resume-is-answered",
     change: dropped,
     scenarios: ["move-copy-reports-early"],
@@ -79,7 +79,7 @@ export const moveMutants: readonly Mutant[] = [
   },
   {
     name: "moved-shard-waits-in-sync",
-    rule: "§7 the entry that makes a move's target in sync begins the hand-over to it",
+    rule: "§7 the entry that makes a move's target in sync begins the handover to it",
     at: "moved-once-in-sync",
     change: dropped,
     scenarios: ["move-hands-over-at-once"],
@@ -87,14 +87,14 @@ export const moveMutants: readonly Mutant[] = [
   },
   {
     name: "moved-shards-pause-together",
-    rule: "§7 a node hands over few shards at once",
+    rule: "§7 a node limits its concurrent handovers",
     at: "moved-in-small-numbers",
     change: alwaysFalse,
     test: "test/control/commands/apply-moves.test.ts",
   },
   {
     name: "leaving-copy-counts",
-    rule: "§7 a copy that leaves is no copy: one that is lost meanwhile is made again elsewhere",
+    rule: "§7 a departing replica does not count towards the replication factor",
     at: "leaving-copy-counts-not",
     change: whenFalseOnly,
     scenarios: ["move-waits-for-a-copy"],
@@ -102,7 +102,7 @@ export const moveMutants: readonly Mutant[] = [
   },
   {
     name: "dead-target-awaited",
-    rule: "§7 a move whose target is gone rolls back by itself",
+    rule: "§7 a move whose target is gone rolls back automatically",
     at: "dead-target-given-up",
     change: alwaysTrue,
     scenarios: ["move-copying-target-dies"],
@@ -110,7 +110,7 @@ export const moveMutants: readonly Mutant[] = [
   },
   {
     name: "moves-to-the-drained",
-    rule: "§7 nothing is moved to a node that is being emptied",
+    rule: "§7 nothing is moved to a draining node",
     at: "no-move-to-drained",
     change: alwaysFalse,
     scenarios: ["move-target-is-drained"],
@@ -134,7 +134,7 @@ export const moveMutants: readonly Mutant[] = [
   },
   {
     name: "restart-ends-the-claim",
-    rule: "§7 a newcomer that restarts still gets its share",
+    rule: "§7 a new node that restarts still gets its share",
     at: "newcomer-across-restarts",
     change: dropped,
     scenarios: ["newcomer-dies-on-the-way"],
@@ -142,7 +142,7 @@ export const moveMutants: readonly Mutant[] = [
   },
   {
     name: "balance-against-the-setting",
-    rule: "§7 with auto_balance=off a newcomer gets nothing",
+    rule: "§7 with auto_balance=off a new node gets no shards",
     at: "balance-only-if-wanted",
     change: dropped,
     test: "test/control/leader/placement/newcomers.test.ts",
@@ -157,35 +157,35 @@ export const moveMutants: readonly Mutant[] = [
   },
   {
     name: "chosen-shards-are-split",
-    rule: "§7 shards whose number an operator chose are not split for newcomers",
+    rule: "§7 an explicitly configured shard count does not grow for new nodes",
     at: "chosen-shards-stay",
     change: dropped,
     test: "test/control/leader/placement/newcomers.test.ts",
   },
   {
     name: "share-is-given-for-ever",
-    rule: "§7 what operators move after a node got its share stays",
+    rule: "§7 manual moves after a node's initial rebalance are not undone",
     at: "share-is-given-once",
     change: dropped,
     test: "test/control/leader/placement/newcomers.test.ts",
   },
   {
     name: "cancelled-share-begins-again",
-    rule: "§7 a share that an operator cancelled is not given again",
+    rule: "§7 a rebalance that an operator cancelled does not restart",
     at: "cancelled-share-stays-cancelled",
     change: dropped,
     test: "test/control/leader/placement/newcomers.test.ts",
   },
   {
     name: "placed-copy-goes-to-a-newcomer",
-    rule: "§7 copies that operators placed stay",
+    rule: "§7 manually placed replicas are not moved",
     at: "placed-copy-stays",
     change: dropped,
     test: "test/control/leader/placement/newcomers.test.ts",
   },
   {
     name: "namesake-of-a-voter-waits",
-    rule: "§3 a node that was removed comes back with an empty disk",
+    rule: "§3 a removed node can rejoin with an empty disk",
     at: "voter-by-store",
     change: without(2, { of: 2 }),
     scenarios: ["removed-node-returns"],
@@ -193,7 +193,7 @@ export const moveMutants: readonly Mutant[] = [
   },
   {
     name: "removal-unheard-of",
-    rule: "§3 a node hears that it was removed, however late",
+    rule: "§3 a node learns of its removal, however late it returns",
     at: "removal-is-heard",
     change: without(2, { of: 2 }),
     scenarios: ["removed-while-unreachable"],
@@ -201,7 +201,7 @@ export const moveMutants: readonly Mutant[] = [
   },
   {
     name: "leadership-stays-uneven",
-    rule: "§7 a node that was away for a moment leads its share again",
+    rule: "§7 a node regains its share of primaries after a brief outage",
     at: "primaries-return",
     change: dropped,
     scenarios: ["leadership-returns"],
@@ -209,7 +209,7 @@ export const moveMutants: readonly Mutant[] = [
   },
   {
     name: "wanted-primary-is-evened-out",
-    rule: "§7 a primary that somebody asked for stays",
+    rule: "§7 balancing does not move a manually chosen primary",
     at: "chosen-primary-stays",
     change: valued("undefined"),
     scenarios: ["leadership-stays-where-wanted"],

@@ -46,7 +46,7 @@ export const nearMutants: readonly Mutant[] = [
   },
   {
     name: "proof-from-its-arrival",
-    rule: "ADR 14 a proof counts from when it was asked for",
+    rule: "ADR 14 a freshness proof is dated from its request",
     at: "proof-from-sending",
     change: replaced("sentAt", "this.#parts.now()"),
     scenarios: ["near-late-proof"],
@@ -62,7 +62,7 @@ export const nearMutants: readonly Mutant[] = [
   },
   {
     name: "kept-from-a-copy-behind",
-    rule: "§13 a copy's value is kept near only if the copy had what the near cache had heard of",
+    rule: "§13 a replica's value is near-cached only if the replica is not behind the cache",
     at: "near-copy-has-position",
     change: alwaysFalse,
     scenarios: ["near-from-a-copy-behind"],
@@ -78,7 +78,7 @@ export const nearMutants: readonly Mutant[] = [
   },
   {
     name: "silent-near-cache-ignored",
-    rule: "I23 an invalidation that waits for all waits for the silent too",
+    rule: "I23 an invalidation with wait=all also waits for unresponsive near caches",
     at: "silent-near-cache-awaited",
     change: alwaysTrue,
     scenarios: ["near-wait-for-silent"],
@@ -86,7 +86,7 @@ export const nearMutants: readonly Mutant[] = [
   },
   {
     name: "asked-before-it-was-told",
-    rule: "I23 a near cache is asked whether it has forgotten only after it was told what",
+    rule: "I23 a near cache is asked to confirm an invalidation only after it was sent",
     at: "answer-after-news",
     change: without(2, { of: 2 }),
     scenarios: ["near-told-before-asked"],
@@ -94,7 +94,7 @@ export const nearMutants: readonly Mutant[] = [
   },
   {
     name: "former-near-caches-ignored",
-    rule: "I23 a new primary waits for the near caches of the one before",
+    rule: "I23 a new primary waits for the near caches of its predecessor",
     at: "former-near-caches-awaited",
     change: alwaysTrue,
     scenarios: ["near-wait-after-hand-over"],
@@ -102,7 +102,7 @@ export const nearMutants: readonly Mutant[] = [
   },
   {
     name: "confirmed-without-the-news",
-    rule: "I23 a near cache that confirms uses no shard whose news it has passed over",
+    rule: "I23 after confirming, a near cache serves no shard whose events it skipped",
     at: "confirmation-ends-old-proofs",
     change: dropped,
     scenarios: ["near-confirms-after-leaving"],
@@ -110,7 +110,7 @@ export const nearMutants: readonly Mutant[] = [
   },
   {
     name: "lost-write-stays-near",
-    rule: "ADR 14 what a failover lost is not near any more",
+    rule: "ADR 14 near caches drop writes that a failover lost",
     at: "lost-leaves-near-cache",
     change: alwaysFalse,
     scenarios: ["near-lost-write"],
@@ -118,7 +118,7 @@ export const nearMutants: readonly Mutant[] = [
   },
   {
     name: "proof-for-lost-slots",
-    rule: "ADR 14 a shard proves nothing of slots that have left it",
+    rule: "ADR 14 a shard's freshness proof excludes slots that it no longer owns",
     at: "split-slots-unproved",
     change: alwaysFalse,
     scenarios: ["near-split-unheard"],
@@ -126,7 +126,7 @@ export const nearMutants: readonly Mutant[] = [
   },
   {
     name: "earlier-following-counts",
-    rule: "ADR 14 what was told of an earlier following proves nothing of the present one",
+    rule: "ADR 14 events of an earlier subscription prove nothing about the current one",
     at: "proof-of-this-following",
     change: without(2, { of: 2 }),
     scenarios: ["near-followed-again"],
@@ -134,7 +134,7 @@ export const nearMutants: readonly Mutant[] = [
   },
   {
     name: "own-bound-ignored",
-    rule: "ADR 14 a read that allows less staleness than the near cache does gets less",
+    rule: "ADR 14 a read's staleness bound applies if it is stricter than the near cache's",
     at: "near-read-has-own-bound",
     change: valued("0"),
     scenarios: ["near-read-own-bound"],
@@ -142,7 +142,7 @@ export const nearMutants: readonly Mutant[] = [
   },
   {
     name: "gap-not-noticed",
-    rule: "ADR 14 what was not told makes everything of the shard stale",
+    rule: "ADR 14 a gap in the events invalidates all values of the shard",
     at: "gap-outdates-near-cache",
     change: alwaysFalse,
     scenarios: ["near-gap"],

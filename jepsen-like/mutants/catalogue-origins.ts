@@ -22,7 +22,7 @@ export const originMutants: readonly Mutant[] = [
   },
   {
     name: "confirms-before-receipts",
-    rule: "PROTOCOL §14 a position is confirmed after the receipts of all before it",
+    rule: "PROTOCOL §14 a position is confirmed once all earlier invalidations are acknowledged",
     at: "confirm-after-receipts",
     change: alwaysTrue,
     scenarios: ["origin-dead-worker"],
@@ -38,7 +38,7 @@ export const originMutants: readonly Mutant[] = [
   },
   {
     name: "clears-too-soon",
-    rule: "PROTOCOL §14 the first invalidation waits for what was committed before the slot",
+    rule: "PROTOCOL §14 the initial invalidation waits for commits that precede the slot",
     at: "clear-what-is-visible",
     change: alwaysFalse,
     scenarios: ["origin-hidden-at-start"],
@@ -46,7 +46,7 @@ export const originMutants: readonly Mutant[] = [
   },
   {
     name: "slot-of-any-history",
-    rule: "PROTOCOL §14 a slot belongs to one history of the database",
+    rule: "PROTOCOL §14 a slot belongs to one database timeline",
     at: "slot-names-its-history",
     change: valued("[]"),
     scenarios: ["origin-promoted"],
@@ -62,7 +62,7 @@ export const originMutants: readonly Mutant[] = [
   },
   {
     name: "follows-a-shorter-log",
-    rule: "PROTOCOL §14 a log that ends before what was followed is another one",
+    rule: "PROTOCOL §14 a WAL that ends before the consumed position is a different history",
     at: "log-goes-on",
     change: alwaysTrue,
     scenarios: ["origin-restored-disk"],
@@ -86,7 +86,7 @@ export const originMutants: readonly Mutant[] = [
   },
   {
     name: "takes-its-eyes-off-the-tables",
-    rule: "PROTOCOL §14 the worker watches which table it follows",
+    rule: "PROTOCOL §14 the worker detects when a tracked table is replaced",
     at: "watch-the-tables",
     change: alwaysFalse,
     scenarios: ["origin-table-replaced"],
@@ -94,7 +94,7 @@ export const originMutants: readonly Mutant[] = [
   },
   {
     name: "slot-of-any-tables",
-    rule: "PROTOCOL §14 a slot's name says by which picture of the tables its log was read",
+    rule: "PROTOCOL §14 a slot's name identifies the schema snapshot that it was read with",
     at: "slot-names-its-tables",
     change: valued('""'),
     scenarios: ["origin-table-replaced-unseen"],
@@ -102,7 +102,7 @@ export const originMutants: readonly Mutant[] = [
   },
   {
     name: "forgets-under-any-name",
-    rule: "§14 changes that another picture of the tables skipped are not forgotten",
+    rule: "§14 changes skipped under another schema snapshot are still invalidated",
     at: "forget-by-the-name",
     change: alwaysTrue,
     scenarios: ["origin-table-away-and-back"],
@@ -110,7 +110,7 @@ export const originMutants: readonly Mutant[] = [
   },
   {
     name: "leaves-too-soon",
-    rule: "PROTOCOL §14 a worker leaves no place in the log before the namespaces are cleared",
+    rule: "PROTOCOL §14 a worker saves no WAL position until the namespaces are invalidated",
     at: "leave-what-is-cleared",
     change: alwaysTrue,
     scenarios: ["origin-left-too-soon"],
@@ -132,7 +132,7 @@ export const originMutants: readonly Mutant[] = [
   },
   {
     name: "keeps-what-overtook-a-write",
-    rule: "PROTOCOL §14 if the written item cannot be stored, its key is killed before the answer",
+    rule: "PROTOCOL §14 a key whose write cannot be cached is invalidated before the reply",
     at: "refused-fill-kills",
     change: valued("reply === undefined"),
     scenarios: ["write-through-overtaken"],
@@ -162,7 +162,7 @@ export const originMutants: readonly Mutant[] = [
   },
   {
     name: "rows-named-without-a-key",
-    rule: "PROTOCOL §14 results with a row's tag hear of every change whose rows are not named",
+    rule: "PROTOCOL §14 a change to unidentified rows invalidates all row-tagged results",
     at: "rows-or-all",
     change: replaced("keys.every(isKnown)", "true"),
     test: "test/changes/queried-rows.test.ts",

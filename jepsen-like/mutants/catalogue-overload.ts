@@ -30,7 +30,7 @@ export const overloadMutants: readonly Mutant[] = [
   },
   {
     name: "votes-stay-in-one-zone",
-    rule: "§3 R11 votes move until no zone has more than necessary",
+    rule: "§3 R11 voters are spread evenly across zones",
     at: "votes-leave-crowded-zones",
     change: valued("forHome"),
     scenarios: ["voters-begin-in-one-zone"],
@@ -38,7 +38,7 @@ export const overloadMutants: readonly Mutant[] = [
   },
   {
     name: "idle-namespace-keeps-its-share",
-    rule: "§C2 a namespace that nobody uses gives up its memory",
+    rule: "§C2 an idle namespace releases its memory",
     at: "idle-namespace-pays",
     change: valued("0"),
     scenarios: ["idle-namespace-beside-a-busy-one"],

@@ -10,7 +10,7 @@ export const plainMutants: readonly Mutant[] = [
     rule: "§4 check the lease last ⚑, once for a batch",
     at: "batch-ends-under-its-lease",
     change: alwaysTrue,
-    // A simulated process pauses only between its turns.
+    // A simulated process pauses only between event loop turns.
     test: "test/service/fast-path.test.ts",
   },
   {
@@ -29,7 +29,7 @@ export const plainMutants: readonly Mutant[] = [
   },
   {
     name: "plain-read-without-its-dependency",
-    rule: "§5 dependencies: a reply leaves when what it reveals is acked",
+    rule: "§5 dependencies: a reply is sent once the records that it reveals are acked",
     at: "plain-read-waits-for-copies",
     change: alwaysFalse,
     scenarios: ["replication-unacked-write", "replication-unacked-delete"],

@@ -7,7 +7,7 @@ import type { Mutant } from "./mutant.js";
 export const regionMutants: readonly Mutant[] = [
   {
     name: "follower-counts",
-    rule: "§13 a follower is never proposed for the in-sync set and delays no acknowledgement",
+    rule: "§13 a read replica never joins the in-sync set and delays no acknowledgement",
     at: "follower-only-follows",
     change: dropped,
     scenarios: ["regions-cut-followers"],
@@ -15,7 +15,7 @@ export const regionMutants: readonly Mutant[] = [
   },
   {
     name: "one-region-is-enough",
-    rule: "§13 with survive=region no in-sync write is applied while one region has all copies",
+    rule: "§13 with survive=region, in-sync writes are rejected if replicas span one region",
     at: "two-regions-before",
     change: alwaysFalse,
     scenarios: ["regions-one-left"],
@@ -23,7 +23,7 @@ export const regionMutants: readonly Mutant[] = [
   },
   {
     name: "nobody-invalidates",
-    rule: "§13 after region_patience in-sync writes do without regions that are lost",
+    rule: "§13 after region_patience in-sync writes stop waiting for lost regions",
     at: "one-region-goes-on",
     change: alwaysTrue,
     scenarios: ["regions-one-goes-on"],
@@ -31,7 +31,7 @@ export const regionMutants: readonly Mutant[] = [
   },
   {
     name: "left-out-for-a-moment",
-    rule: "§13 a region that was left out counts again once every shard has a copy there",
+    rule: "§13 an excluded region is required again once every shard has a replica there",
     at: "caught-up-before-it-counts",
     change: alwaysTrue,
     scenarios: ["regions-one-goes-on"],
@@ -39,7 +39,7 @@ export const regionMutants: readonly Mutant[] = [
   },
   {
     name: "one-region-is-enough-by-now",
-    rule: "§13 with survive=region an in-sync write is not acknowledged once one region has all",
+    rule: "§13 with survive=region, replicas in a single region cannot acknowledge a write",
     at: "two-regions-at-ack",
     change: alwaysFalse,
     scenarios: ["regions-one-left-meanwhile"],
@@ -55,7 +55,7 @@ export const regionMutants: readonly Mutant[] = [
   },
   {
     name: "cut-off-unnoticed",
-    rule: "§13 a region that is cut off refuses writes at once instead of waiting for home",
+    rule: "§13 a partitioned region rejects writes immediately",
     at: "silence-is-a-cut",
     change: valued("false"),
     scenarios: ["regions-cut-off-refuses"],
@@ -63,7 +63,7 @@ export const regionMutants: readonly Mutant[] = [
   },
   {
     name: "cut-forward-refused",
-    rule: "§13 a write that was under way to a lost region may have taken effect",
+    rule: "§13 a write that was in flight to a lost region may have taken effect",
     at: "cut-forward-is-unknown",
     change: dropped,
     scenarios: ["regions-cut-off-refuses"],
@@ -71,7 +71,7 @@ export const regionMutants: readonly Mutant[] = [
   },
   {
     name: "cut-off-is-forgotten",
-    rule: "§13 who waits for all copies hears of those in a region that is cut off",
+    rule: "§13 wait=all reports unreachable replicas in a partitioned region",
     at: "cut-off-copies-are-named",
     change: valued('address.state === "FENCED"'),
     scenarios: ["regions-cut-off-is-named"],
@@ -79,7 +79,7 @@ export const regionMutants: readonly Mutant[] = [
   },
   {
     name: "past-is-read",
-    rule: "§13 reads that name no mode follow their namespace's, and show nobody its own past",
+    rule: "§13 reads default to their namespace's mode, with read-your-writes consistency",
     at: "no-connection-reads-its-past",
     change: valued("0"),
     scenarios: ["regions-read-mode-at-every-door"],
@@ -95,7 +95,7 @@ export const regionMutants: readonly Mutant[] = [
   },
   {
     name: "home-before-its-votes",
-    rule: "§13 a region becomes home once the votes suit it",
+    rule: "§13 a region becomes home only after the voters have moved",
     at: "votes-before-home",
     change: alwaysTrue,
     scenarios: ["regions-votes-before-home"],
@@ -103,7 +103,7 @@ export const regionMutants: readonly Mutant[] = [
   },
   {
     name: "votes-wait-for-a-home",
-    rule: "§13 votes return when nobody makes the region home for which they have moved",
+    rule: "§13 voters move back if the change of home region is abandoned",
     at: "forgotten-home-wish-ends",
     change: valued('home !== ""'),
     scenarios: ["regions-home-move-given-up"],
@@ -111,7 +111,7 @@ export const regionMutants: readonly Mutant[] = [
   },
   {
     name: "only-primaries-asked",
-    rule: "§13 a region is not cut off while another one answers, even if all primaries are silent",
+    rule: "§13 a region is not partitioned while another responds, even if no primary does",
     at: "other-regions-are-asked",
     change: valued("this.#primaries"),
     scenarios: ["regions-dead-home-is-no-cut"],
@@ -119,14 +119,14 @@ export const regionMutants: readonly Mutant[] = [
   },
   {
     name: "follower-goes-before-its-heir-is-there",
-    rule: "§13 a follower is replaced only by one that has all items",
+    rule: "§13 a read replica is removed only once its replacement has caught up",
     at: "follower-arrives-first",
     change: alwaysTrue,
     test: "test/control/leader/coordinator-regions.test.ts",
   },
   {
     name: "values-cross-twice",
-    rule: "§13 each value crosses the ocean to a region once, however many followers it has",
+    rule: "§13 each value is sent to a region once, however many read replicas it has",
     at: "once-across-the-ocean",
     change: valued("undefined"),
     scenarios: ["regions-values-cross-once"],
@@ -134,7 +134,7 @@ export const regionMutants: readonly Mutant[] = [
   },
   {
     name: "relay-for-ever",
-    rule: "§13 a copy that no longer gets what another one passes on has it from the primary soon",
+    rule: "§13 a replica falls back to the primary when its relay stops forwarding",
     at: "lost-relay-is-replaced",
     change: dropped,
     scenarios: ["regions-relay-lost"],
@@ -142,7 +142,7 @@ export const regionMutants: readonly Mutant[] = [
   },
   {
     name: "relay-vouches",
-    rule: "§13 a copy is as new as what it has, whatever another one should have passed on to it",
+    rule: "§13 a replica's freshness depends on its own position, not on its relay's",
     at: "proof-is-reached",
     change: without(2, { of: 2 }),
     scenarios: ["regions-relay-lost"],
@@ -150,14 +150,14 @@ export const regionMutants: readonly Mutant[] = [
   },
   {
     name: "new-leader-has-no-patience",
-    rule: "§13 a new leader awaits the copies that an earlier one has fenced with their region",
+    rule: "§13 a new leader also waits for the replicas of a previously fenced region",
     at: "patience-outlives-its-leader",
     change: valued("false"),
     test: "test/control/leader/coordinator-regions.test.ts",
   },
   {
     name: "region-not-awaited",
-    rule: "§13 a region that is cut off for a short time loses nothing",
+    rule: "§13 a brief region partition loses no data",
     at: "region-is-awaited",
     change: valued("false"),
     scenarios: ["regions-short-cut"],
@@ -173,7 +173,7 @@ export const regionMutants: readonly Mutant[] = [
   },
   {
     name: "unheard-is-gone",
-    rule: "§13 no shard begins empty while somebody whom the leader reaches hears a copy of it",
+    rule: "§13 a shard is never reset while a replica is reachable, even indirectly",
     at: "heard-copy-is-awaited",
     change: valued("true"),
     scenarios: ["regions-heard-by-others"],
@@ -181,7 +181,7 @@ export const regionMutants: readonly Mutant[] = [
   },
   {
     name: "follower-trusts-its-items",
-    rule: "§13 where a follower takes over, every item is stale at first",
+    rule: "§13 all items are stale after a read replica is promoted",
     at: "promoted-is-stale",
     change: valued("false"),
     scenarios: ["regions-home-lost"],
@@ -189,7 +189,7 @@ export const regionMutants: readonly Mutant[] = [
   },
   {
     name: "lost-invalidations-forgotten",
-    rule: "§13 copies of a lost region name the invalidations that only they have",
+    rule: "§13 replicas of a lost region report the invalidations that only they have",
     at: "lost-changes-are-named",
     change: alwaysFalse,
     scenarios: ["regions-home-returns"],
@@ -197,7 +197,7 @@ export const regionMutants: readonly Mutant[] = [
   },
   {
     name: "home-at-once",
-    rule: "§13 primaries return once their home region has been whole for a while",
+    rule: "§13 primaries return once their home region has been healthy for a while",
     at: "home-rests-first",
     change: whenTrueOnly,
     test: "test/control/leader/coordinator-regions.test.ts",

@@ -93,7 +93,7 @@ export const requestMutants: readonly Mutant[] = [
   },
   {
     name: "silent-node-takes-element",
-    rule: "§16 a blocked pop of a silent node consumes nothing",
+    rule: "§16 a blocked pop of an unresponsive node consumes nothing",
     at: "silent-node-takes-nothing",
     change: dropped,
     scenarios: ["blocked-on-silent-node"],

@@ -11,7 +11,6 @@ import {
 } from "./change.js";
 import type { Mutant } from "./mutant.js";
 
-/** Mutants of restarts. */
 export const restartMutants: readonly Mutant[] = [
   {
     name: "partial-backup-continues",
@@ -31,7 +30,7 @@ export const restartMutants: readonly Mutant[] = [
   },
   {
     name: "any-old-copy-counts",
-    rule: "§12 copies count only for the process that the shard still names",
+    rule: "§12 a checkpoint counts only if the shard still lists the process that wrote it",
     at: "last-process-sealed",
     change: whenTrueOnly,
     scenarios: ["restart-with-old-files"],
@@ -39,7 +38,7 @@ export const restartMutants: readonly Mutant[] = [
   },
   {
     name: "sealed-copy-goes-on",
-    rule: "§12 a sealed copy applies and acknowledges nothing any more",
+    rule: "§12 a sealed replica applies and acknowledges nothing any more",
     at: "sealed-changes-no-more",
     change: dropped,
     scenarios: ["restart-sealed-for-good"],
@@ -47,14 +46,14 @@ export const restartMutants: readonly Mutant[] = [
   },
   {
     name: "sealed-primary-was-alone",
-    rule: "§6.4 a successor that comes back does not shorten the wait for those before it",
+    rule: "§6.4 a restarted successor does not shorten the wait for its predecessors' leases",
     at: "sealed-alone",
     change: replaced(" && replica.alone", ""),
     test: "test/control/commands/apply-nodes.test.ts",
   },
   {
     name: "tail-is-not-awaited",
-    rule: "§12 who follows has all that the last primary had, as long as that may still come",
+    rule: "§12 promotion waits while the last primary's final records may still arrive",
     at: "sealed-tail-is-awaited",
     change: alwaysFalse,
     scenarios: ["restart-awaits-the-tail"],
@@ -62,7 +61,7 @@ export const restartMutants: readonly Mutant[] = [
   },
   {
     name: "lost-tail-is-no-loss",
-    rule: "§12 who follows without all that the last primary had follows with a loss",
+    rule: "§12 promoting a replica without the last primary's final records is recorded as loss",
     at: "sealed-tail-is-kept",
     change: without(3, { of: 3 }),
     scenarios: ["restart-without-the-tail"],
@@ -70,7 +69,7 @@ export const restartMutants: readonly Mutant[] = [
   },
   {
     name: "awaited-copy-begins-empty",
-    rule: "§12 a copy that is still read is silent",
+    rule: "§12 a replica sends nothing while its checkpoint is loading",
     at: "awaited-copy-is-silent",
     change: dropped,
     scenarios: ["restart-of-all"],
@@ -78,14 +77,14 @@ export const restartMutants: readonly Mutant[] = [
   },
   {
     name: "old-item-is-kept",
-    rule: "§12 a copy that is caught up in full keeps only items that are still the same",
+    rule: "§12 a full sync keeps only unchanged items",
     at: "kept-item-is-the-same",
     change: without(1, { of: 2 }),
     test: "test/replication/catch-up.test.ts",
   },
   {
     name: "outage-is-trusted",
-    rule: "§12 after a long stop items count as stale until they are loaded anew",
+    rule: "§12 after a long outage, items are stale until they are reloaded",
     at: "long-outage-is-distrusted",
     change: dropped,
     scenarios: ["restart-after-an-outage"],
@@ -93,7 +92,7 @@ export const restartMutants: readonly Mutant[] = [
   },
   {
     name: "replaced-reads-on",
-    rule: "§12 a process that is replaced while it reads its copies reads no more",
+    rule: "§12 a replaced process stops loading its checkpoints",
     at: "replaced-reads-no-more",
     change: dropped,
     scenarios: ["restart-registered-late"],
@@ -101,7 +100,7 @@ export const restartMutants: readonly Mutant[] = [
   },
   {
     name: "emptied-copy-kept",
-    rule: "§12 a copy that was given up before it was written does not come back as a whole one",
+    rule: "§12 a replica discarded before its checkpoint is not restored as complete",
     at: "emptied-copy-is-not-kept",
     change: without(2, { of: 2 }),
     scenarios: ["restart-stopped-while-writing"],
@@ -109,28 +108,28 @@ export const restartMutants: readonly Mutant[] = [
   },
   {
     name: "sealed-without-the-dead",
-    rule: "§12 a copy keeps what an invalidation killed until that can not be undone",
+    rule: "§12 a replica keeps invalidated items until the invalidation cannot be rolled back",
     at: "sealed-with-the-dead",
     change: replaced("walkAll(at, partBytes, room, only)", "walk(at, partBytes)"),
     test: "test/replication/sealed-replica.test.ts",
   },
   {
     name: "restored-copy-rewinds-tags",
-    rule: "§12 a copy that was read from a file does not rewind across a tag's invalidation",
+    rule: "§12 a replica that was read from a file does not rewind across a tag's invalidation",
     at: "restored-tags-stay",
     change: replaced(", tagChangedAt", ""),
     test: "test/replication/sealed-replica.test.ts",
   },
   {
     name: "given-up-copy-comes-back",
-    rule: "§12 a copy from before its shard began empty counts for nothing",
+    rule: "§12 a checkpoint from before the shard's cold start is ignored",
     at: "sealed-before-a-cold-start",
     change: replaced('shard.beginning === "cold"', "false"),
     test: "test/control/commands/apply-nodes.test.ts",
   },
   {
     name: "return-is-awaited-for-ever",
-    rule: "§12 the wait for a node ends, whoever leads meanwhile",
+    rule: "§12 the wait for a stopped node expires, even across leader changes",
     at: "return-is-awaited-briefly",
     change: valued("true"),
     scenarios: ["return-is-awaited-briefly"],
@@ -138,7 +137,7 @@ export const restartMutants: readonly Mutant[] = [
   },
   {
     name: "wait-begins-anew",
-    rule: "§12 the wait for a node ends, whoever leads meanwhile",
+    rule: "§12 the wait for a stopped node expires, even across leader changes",
     at: "wait-outlives-its-leader",
     change: without(2, { of: 3 }),
     scenarios: ["return-is-awaited-briefly"],
@@ -153,7 +152,7 @@ export const restartMutants: readonly Mutant[] = [
   },
   {
     name: "one-copy-waits",
-    rule: "§12 once a second node is away, no shard waits with one copy",
+    rule: "§12 once a second node is down, no shard waits with one replica",
     at: "second-absence-is-urgent",
     change: alwaysFalse,
     scenarios: ["return-is-not-awaited-by-one-copy"],
@@ -161,28 +160,28 @@ export const restartMutants: readonly Mutant[] = [
   },
   {
     name: "refused-writes-wait",
-    rule: "§12 no place is kept where writes would be refused",
+    rule: "§12 a stopped node's replica is not reserved if that would block writes",
     at: "writes-do-not-wait",
     change: alwaysTrue,
     test: "test/control/leader/awaited-replicas.test.ts",
   },
   {
     name: "last-copy-leaves",
-    rule: "§12 a node with a shard's last copy stays until another has it",
+    rule: "§12 a node with a shard's last replica stays until another has it",
     at: "last-copy-stays",
     change: valued("timeouts.until"),
     test: "test/driver/departure.test.ts",
   },
   {
     name: "place-goes-with-the-wait",
-    rule: "§12 a place is given up only when other copies are complete",
+    rule: "§12 a reserved replica is dropped only once its replacements are complete",
     at: "place-outlasts-the-wait",
     change: valued("true"),
     test: "test/control/leader/awaited-replicas.test.ts",
   },
   {
     name: "stopped-copy-is-given-up",
-    rule: "§12 no shard begins empty while a node that was stopped with a copy is awaited",
+    rule: "§12 a shard is not reset while a stopped node with a replica is expected back",
     at: "stopped-copy-is-awaited",
     change: alwaysFalse,
     scenarios: ["return-of-all-one-by-one"],
@@ -190,7 +189,7 @@ export const restartMutants: readonly Mutant[] = [
   },
   {
     name: "ends-unannounced",
-    rule: "§12 a node ends only once the log says that it comes back",
+    rule: "§12 a node exits only once its intent to return is committed",
     at: "announced-before-the-end",
     change: valued("false"),
     test: "test/driver/departure.test.ts",

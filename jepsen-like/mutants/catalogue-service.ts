@@ -15,7 +15,7 @@ export const serviceMutants: readonly Mutant[] = [
   },
   {
     name: "plain-set-repeated-without-identity",
-    rule: "§5 at most once: what may be retried carries an identity, plain sets too",
+    rule: "§5 at most once: every retryable request has an identity, including plain sets",
     at: "repeat-needs-identity",
     change: alwaysTrue,
     scenarios: ["service-plain-set-deposed"],
@@ -31,7 +31,7 @@ export const serviceMutants: readonly Mutant[] = [
   },
   {
     name: "acked-up-to-ignores-open-requests",
-    rule: "§5 at most once: what a forwarder may have to repeat is not acknowledged",
+    rule: "§5 at most once: ackedUpTo excludes requests that a forwarder may retry",
     at: "acked-below-open",
     change: replaced("this.#ackedUpTo", "requestSeq - 1"),
     scenarios: ["service-forward-pair"],
@@ -55,7 +55,7 @@ export const serviceMutants: readonly Mutant[] = [
   },
   {
     name: "refused-outcome-not-remembered",
-    rule: "§5 at most once: an answer without effect is remembered too",
+    rule: "§5 at most once: the result of a no-op is stored too",
     at: "refusal-remembered",
     change: alwaysTrue,
     scenarios: ["service-late-add"],
@@ -111,7 +111,7 @@ export const serviceMutants: readonly Mutant[] = [
   },
   {
     name: "traces-before-callers",
-    rule: "§9 what is followed only to be traced keeps nobody from waiting for all copies",
+    rule: "§9 invalidations tracked only for tracing do not displace wait=all callers",
     at: "callers-before-traces",
     change: alwaysFalse,
     scenarios: ["fan-out-traces-in-the-way"],
@@ -127,7 +127,7 @@ export const serviceMutants: readonly Mutant[] = [
   },
   {
     name: "receipt-of-the-first-key",
-    rule: "§9 who waits for all copies waits for the last of several keys of a shard",
+    rule: "§9 wait=all waits for the last of several keys in a shard",
     at: "receipt-waits-for-last-key",
     change: without(2, { of: 2 }),
     scenarios: ["fan-out-two-keys-of-a-shard"],
@@ -143,7 +143,7 @@ export const serviceMutants: readonly Mutant[] = [
   },
   {
     name: "absent-by-an-old-state",
-    rule: "§8 a node says that there is no such namespace only once it has everything committed",
+    rule: "§8 a node reports a missing namespace only after applying all committed entries",
     at: "absent-as-of-now",
     change: dropped,
     scenarios: ["created-elsewhere"],
@@ -151,7 +151,7 @@ export const serviceMutants: readonly Mutant[] = [
   },
   {
     name: "effective-before-it-is-known",
-    rule: "§8 a namespace that a node has not heard of is not one that is gone",
+    rule: "§8 a namespace that a node has not seen yet is not treated as deleted",
     at: "effective-once-known",
     change: dropped,
     scenarios: ["created-elsewhere"],

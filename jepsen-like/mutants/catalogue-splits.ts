@@ -8,7 +8,7 @@ import type { Mutant } from "./mutant.js";
 export const splitMutants: readonly Mutant[] = [
   {
     name: "split-without-release",
-    rule: "§7 there are two shards only once every in-sync copy has the SPLIT record",
+    rule: "§7 there are two shards only once every in-sync replica has the SPLIT record",
     at: "release-first",
     change: replaced(";", " ?? (sameMember(to, shard.primary) ? { lastSequence: 0 } : undefined);"),
     scenarios: ["split-writes"],
@@ -16,7 +16,7 @@ export const splitMutants: readonly Mutant[] = [
   },
   {
     name: "new-shard-begins-empty",
-    rule: "§7 a copy forks where it stands, before it acts under the new map",
+    rule: "§7 a replica splits at its current position before it uses the new map",
     at: "fork-before-map",
     change: alwaysFalse,
     scenarios: ["split-carries-all"],
@@ -24,7 +24,7 @@ export const splitMutants: readonly Mutant[] = [
   },
   {
     name: "halves-go-on-from-before-the-split",
-    rule: "§7 a copy that lacks the SPLIT record is caught up in full",
+    rule: "§7 a replica that lacks the SPLIT record is caught up in full",
     at: "split-is-no-common-past",
     change: without(2, { of: 2 }),
     scenarios: ["split-behind"],
@@ -32,7 +32,7 @@ export const splitMutants: readonly Mutant[] = [
   },
   {
     name: "halves-forget-requests",
-    rule: "§5 both halves copy the table of what requests did",
+    rule: "§5 both halves inherit the deduplication table",
     at: "halves-know-requests",
     change: dropped,
     scenarios: ["split-carries-all"],

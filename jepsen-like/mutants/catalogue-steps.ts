@@ -3,18 +3,17 @@
 import { dropped, replaced } from "./change.js";
 import type { Mutant } from "./mutant.js";
 
-/** Mutants of steps and scans. */
 export const stepMutants: readonly Mutant[] = [
   {
     name: "group-applied-in-part",
-    rule: "§16 a copy applies a group whole or not at all",
+    rule: "§16 a replica applies a group atomically",
     at: "group-fits-whole",
     change: dropped,
     test: "test/cache/write/steps.test.ts",
   },
   {
     name: "step-forgotten",
-    rule: "§16 a step's outcome is in its record, so that a retry after a failover finds it",
+    rule: "§16 an operation's result is in its record, so a retry after a failover finds it",
     at: "step-is-remembered",
     change: dropped,
     scenarios: ["step-repeated"],
@@ -22,7 +21,7 @@ export const stepMutants: readonly Mutant[] = [
   },
   {
     name: "rewind-forgets-a-group",
-    rule: "§16 a copy that gives up a step asks for all its keys",
+    rule: "§16 a replica that rolls back an operation refetches all of its keys",
     at: "rewind-names-whole-group",
     change: replaced("recordsIn(entry.record)", "[entry.record]"),
     scenarios: ["step-rewound"],
@@ -30,7 +29,7 @@ export const stepMutants: readonly Mutant[] = [
   },
   {
     name: "rewind-forgets-pages",
-    rule: "§18 a copy that gives up a step asks for all pages that it changed",
+    rule: "§18 a replica that rolls back an operation refetches all pages that it changed",
     at: "rewind-names-pages",
     change: dropped,
     scenarios: ["pages-rewound"],
@@ -38,14 +37,14 @@ export const stepMutants: readonly Mutant[] = [
   },
   {
     name: "kept-pages-freed-for-a-lost-delete",
-    rule: "§18 pages that a copy takes back wait for their item, whatever became of it there",
+    rule: "§18 restored pages are kept until their item arrives, even if it was deleted locally",
     at: "kept-pages-await-their-item",
     change: replaced("isContinued && ", ""),
     test: "test/cache/pages.test.ts",
   },
   {
     name: "pages-freed-at-once",
-    rule: "§18 pages are freed only when nobody can take back the record that removed their item",
+    rule: "§18 pages are freed only once their item's removal cannot be rolled back",
     at: "pages-outlive-their-item",
     change: dropped,
     scenarios: ["pages-kept-for-return"],
@@ -53,7 +52,7 @@ export const stepMutants: readonly Mutant[] = [
   },
   {
     name: "step-reveals-unacked",
-    rule: "§16 a step is answered when what it read is acknowledged, too",
+    rule: "§16 an operation's reply waits until the records that it read are acknowledged",
     at: "step-waits-for-what-it-read",
     change: replaced("evaluation.step?.reveals ?? 0", "0"),
     scenarios: ["step-reads-unacked"],
@@ -61,7 +60,7 @@ export const stepMutants: readonly Mutant[] = [
   },
   {
     name: "wait-stays-behind",
-    rule: "§16 who waits at a primary is served by the next one",
+    rule: "§16 blocked callers move to the new primary",
     at: "waits-end-with-epoch",
     change: dropped,
     scenarios: ["wait-goes-with-its-shard"],
@@ -69,21 +68,21 @@ export const stepMutants: readonly Mutant[] = [
   },
   {
     name: "last-come-first-served",
-    rule: "§16 who has waited longest is served first, whichever primary it was at",
+    rule: "§16 blocked callers are served in arrival order, even across primaries",
     at: "first-come-first-served",
     change: dropped,
     test: "test/driver/shard/shard-waits.test.ts",
   },
   {
     name: "gone-caller-takes",
-    rule: "§16 a caller that has left takes nothing",
+    rule: "§16 a disconnected caller consumes nothing",
     at: "who-left-takes-nothing",
     change: replaced("hasLeft(one)", "false"),
     test: "test/driver/shard/shard-waits.test.ts",
   },
   {
     name: "gone-caller-is-sent-on",
-    rule: "§16 a caller that leaves during a failover takes nothing from the next primary",
+    rule: "§16 a caller that disconnects during a failover consumes nothing on the new primary",
     at: "who-left-is-not-sent-on",
     change: dropped,
     test: "test/service/parked-requests.test.ts",
@@ -98,7 +97,7 @@ export const stepMutants: readonly Mutant[] = [
   },
   {
     name: "near-cache-hears-half-a-step",
-    rule: "§16 near caches hear of all changes of a step at once",
+    rule: "§16 near caches receive all changes of an atomic operation together",
     at: "near-hears-whole-step",
     change: replaced("recordsIn(", "Array.of("),
     test: "test/service/invalidation/subscriptions.test.ts",

@@ -9,7 +9,7 @@ const test = "test/driver/shard/pair-frames.test.ts";
 export const streamMutants: readonly Mutant[] = [
   {
     name: "stream-answer-spans-a-gap",
-    rule: "§5 stream: one answer stands for consecutive frames only",
+    rule: "§5 stream: a cumulative ack covers only consecutive frames",
     at: "answer-spans-no-gap",
     change: without(1, { of: 2 }),
     scenarios: ["stream-lost-frame"],
@@ -17,14 +17,14 @@ export const streamMutants: readonly Mutant[] = [
   },
   {
     name: "stream-answer-forgets-exceptions",
-    rule: "§5 stream: a frame with exceptions is the last of its answer",
+    rule: "§5 stream: a frame with exceptions is the last that an ack covers",
     at: "answer-spans-no-gap",
     change: without(2, { of: 2 }),
     test,
   },
   {
     name: "stream-unanswered-frames-count",
-    rule: "§5 stream: frames before the first one of an answer count for nothing",
+    rule: "§5 stream: an ack does not cover frames before its range",
     at: "unanswered-frames-count-for-nothing",
     change: dropped,
     scenarios: ["stream-lost-frame"],
@@ -32,7 +32,7 @@ export const streamMutants: readonly Mutant[] = [
   },
   {
     name: "stream-answer-counts-later-frames",
-    rule: "§5 stream: an answer counts for what its frames had, not for what was sent since",
+    rule: "§5 stream: an ack covers the records in its frames, not those sent since",
     at: "answer-ends-at-its-frame",
     change: without(2, { of: 2 }),
     scenarios: ["stream-late-answer"],
@@ -40,7 +40,7 @@ export const streamMutants: readonly Mutant[] = [
   },
   {
     name: "stream-exceptions-count",
-    rule: "§5 stream: the appends that an answer names are not acknowledged",
+    rule: "§5 stream: appends listed as exceptions are not acknowledged",
     at: "exceptions-are-not-acked",
     change: alwaysFalse,
     scenarios: ["stream-exception"],
@@ -48,7 +48,7 @@ export const streamMutants: readonly Mutant[] = [
   },
   {
     name: "stream-answer-names-nothing",
-    rule: "§5 stream: an answer names every append that was not applied",
+    rule: "§5 stream: an ack lists every append that was not applied",
     at: "answer-names-what-was-not-applied",
     change: alwaysTrue,
     scenarios: ["stream-exception"],
@@ -56,14 +56,14 @@ export const streamMutants: readonly Mutant[] = [
   },
   {
     name: "stream-answer-takes-any-ack",
-    rule: "§5 stream: an answer stands only for an ack to the same primary, at the same epoch",
+    rule: "§5 stream: a cumulative ack replaces only acks for the same primary and epoch",
     at: "answer-stands-for-an-ack",
     change: without(1, { of: 2 }),
     test: "test/replication/acks.test.ts",
   },
   {
     name: "stream-ledger-of-any-process",
-    rule: "§5 stream: the answers of one process count only for the frames to that process",
+    rule: "§5 stream: the acks of one process count only for the frames to that process",
     at: "ledger-is-of-one-process",
     change: valued("latest !== undefined"),
     test,

@@ -7,7 +7,7 @@ import type { Mutant } from "./mutant.js";
 export const upgradeMutants: readonly Mutant[] = [
   {
     name: "raise-without-the-missing",
-    rule: "§2 cluster version: a missing node holds it up",
+    rule: "§2 cluster version: a missing node blocks the upgrade",
     at: "raise-waits-for-missing",
     change: replaced('"down"', "undefined"),
     scenarios: ["upgrade-waits-for-who-is-down"],
@@ -15,7 +15,7 @@ export const upgradeMutants: readonly Mutant[] = [
   },
   {
     name: "raise-before-all-speak-it",
-    rule: "§2 cluster version: every node speaks it",
+    rule: "§2 cluster version: every node must support it",
     at: "raise-waits-for-old",
     change: alwaysFalse,
     scenarios: ["upgrade-one-by-one"],
@@ -23,7 +23,7 @@ export const upgradeMutants: readonly Mutant[] = [
   },
   {
     name: "entry-for-who-cannot-read-it",
-    rule: "§2 cluster version: nobody gets what it cannot read ⚑",
+    rule: "§2 cluster version: no node receives entries that it cannot decode ⚑",
     at: "log-for-readers",
     change: alwaysTrue,
     scenarios: ["upgrade-meets-who-goes-back", "upgrade-withdrawn"],

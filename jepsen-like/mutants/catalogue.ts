@@ -34,7 +34,6 @@ import { upgradeMutants } from "./catalogue-upgrades.js";
 import { writeBehindMutants } from "./catalogue-write-behind.js";
 import type { Mutant } from "./mutant.js";
 
-/** Every mutant of the gate. */
 export const catalogue: readonly Mutant[] = [
   ...raftMutants,
   ...plainMutants,

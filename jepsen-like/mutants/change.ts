@@ -3,7 +3,7 @@
 
 import ts from "typescript";
 
-/** The change of the marked code. */
+/** An edit to the marked code. */
 export type Change =
   | { readonly kind: "drop" }
   | { readonly kind: "value"; readonly text: string }
@@ -45,7 +45,7 @@ export function replaced(text: string, by: string): Change {
   return { kind: "replace", text, by };
 }
 
-/** Adds code behind the marked statement or property. */
+/** Adds code after the marked statement or property. */
 export function followedBy(text: string): Change {
   return { kind: "add", text, where: "behind" };
 }
@@ -60,7 +60,7 @@ type Edit = { readonly start: number; readonly end: number; readonly text: strin
 
 /**
  * The whole source with one change at a marked node.
- * @throws {Error} when the node has no place for this change, or more than one
+ * @throws {Error} unless the change matches exactly one location in the node
  */
 export function changed(source: ts.SourceFile, node: ts.Node, change: Change): string {
   const { start, end, text } = editOf(source, node, change);

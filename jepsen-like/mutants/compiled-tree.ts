@@ -25,7 +25,7 @@ export class CompiledTree {
   readonly #files = new Set<string>();
   #copies = 0;
 
-  /** Compiles what the judge needs. */
+  /** Compiles the scenario runner and its imports. */
   constructor() {
     mkdirSync(this.original);
     symlinkSync(join(root, "node_modules"), join(this.#directory, "node_modules"));

@@ -19,7 +19,7 @@ export type Verdict = {
   readonly void: readonly string[];
 };
 
-/** How long faults last in a seed of the swarm, virtual milliseconds. */
+/** The duration of fault injection in a swarm seed, in virtual milliseconds. */
 const faultsMs = 9000;
 
 /** Runs trials until a checker or an assertion stops one. */
@@ -44,8 +44,8 @@ function run({ scenario, seed }: Trial): SeedReport | Promise<SeedReport> {
 }
 
 /**
- * The name of the checker that noticed; undefined = none. A script that did not reach its goal, or
- * a program that merely crashed, proves nothing about the suite.
+ * The checker that killed the mutant, if any. An incomplete scenario or a plain crash does not
+ * count as a kill.
  */
 export function killedBy({ by, message }: NonNullable<SeedReport["failure"]>): string | undefined {
   if (by === AssertionError.name)

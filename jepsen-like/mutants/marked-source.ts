@@ -9,15 +9,15 @@ import { changed } from "./change.js";
 import { markerNames, markersOf } from "./markers.js";
 import type { Mutant } from "./mutant.js";
 
-/** The repository. */
+/** The repository root. */
 export const root = fileURLToPath(new URL("../../", import.meta.url));
 
-/** A source file by its path in the repository, and its text with one mutant in it. */
+/** A source file's path in the repository, and its mutated text. */
 export type MutatedFile = { readonly path: string; readonly text: string };
 
 /** All markers of `src/` at the time of construction. */
 export class MarkedSource {
-  /** The files that have a marker, by its name; each should have one. */
+  /** The files that contain each marker. There should be exactly one. */
   readonly #files = new Map<string, string[]>();
 
   constructor() {

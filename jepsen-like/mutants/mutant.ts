@@ -1,5 +1,4 @@
-// A mutant: a marked place of the source code, and a change there that removes one rule of the
-// protocol.
+// A mutant is an edit at a marked source location that removes one protocol rule.
 
 import type { Change } from "./change.js";
 
@@ -7,12 +6,12 @@ export type Mutant = {
   readonly name: string;
   /** The rule that it removes, by the protocol's section: "§4 freeze". */
   readonly rule: string;
-  /** The marker above the code that keeps the rule: "lease-last" for `// ⚑ lease-last`. */
+  /** The marker above the code that enforces the rule: "lease-last" for `// ⚑ lease-last`. */
   readonly at: string;
   readonly change: Change;
 } & (ScenarioProof | TestProof);
 
-/** The simulated cluster notices that the rule is missing. */
+/** A mutant that simulation scenarios detect. */
 type ScenarioProof = {
   /** Names of directed scenarios, tried in this order; `swarm` comes last, if at all. */
   readonly scenarios: readonly string[];
@@ -20,16 +19,16 @@ type ScenarioProof = {
   readonly seedsMax: number;
 };
 
-/** Only a unit test surely notices: the simulated cluster comes to the rule rarely, or never. */
+/** A mutant that only a unit test detects reliably, because simulations rarely reach the rule. */
 type TestProof = {
-  /** A file of tests: "test/near/near-table.test.ts". */
+  /** The test file: "test/near/near-table.test.ts". */
   readonly test: string;
 };
 
 /** A mutant that directed scenarios must kill. */
 export type ScenarioMutant = Mutant & ScenarioProof;
 
-/** The scenario of random seeds. */
+/** The randomized scenario. */
 export const swarm = "swarm";
 
 /** Seeds of each directed scenario that are tried, from 1. */

@@ -15,11 +15,11 @@ export type Killed = {
   readonly name: string;
   readonly rule: string;
   readonly killed: boolean;
-  /** Runs until it was noticed, or all that were tried. */
+  /** The number of runs until the kill, or in total if the mutant survived. */
   readonly seeds: number;
-  /** The invariant or checker that noticed; empty = none. */
+  /** The invariant or checker that killed it; empty = none. */
   readonly by: string;
-  /** The scenario and seed in which it was noticed; empty = none. */
+  /** The scenario and seed that killed it; empty = none. */
   readonly where: string;
   /** The checker's message, or why there is no verdict. */
   readonly message: string;
@@ -28,21 +28,21 @@ export type Killed = {
 
 export type MutantOptions = {
   readonly mutants: readonly Mutant[];
-  /** Mutants tried at once; default: the number of cores. */
+  /** Mutants run concurrently; default: the number of cores. */
   readonly workers?: number;
 };
 
 export type MutantsReport = {
   readonly mutants: readonly Killed[];
-  /** Failures of the unchanged program; empty when all is well. */
+  /** Failures of the unmodified program; normally empty. */
   readonly baseline: readonly string[];
 };
 
-/** A mutant is given up after this time. */
+/** The timeout for one mutant. */
 const wallLimitMs = 300_000;
 
 /**
- * Runs the gate; `receive` is called for every mutant as it ends, in no particular order.
+ * Runs the mutation tests; `receive` is called for every mutant as it ends, in no particular order.
  * @throws {Error} when a mutant does not fit its marker
  */
 export async function runMutants(
@@ -72,7 +72,7 @@ export async function runMutants(
   }
 }
 
-/** Whether every mutant was killed, and by nothing that fails without it too. */
+/** Whether every mutant was killed and the unmodified program passed. */
 export function isClean({ mutants, baseline }: MutantsReport): boolean {
   return baseline.length === 0 && mutants.every(({ killed }) => killed);
 }
@@ -158,12 +158,12 @@ function seedsOf(scenario: string, count: number): Trial[] {
   return Array.from({ length: count }, (_, at) => ({ scenario, seed: at + 1 }));
 }
 
-/** Runs trials in a separate process; a text says why there is no verdict. */
+/** Runs trials in a separate process. Returns an error message if there is no verdict. */
 function judgeIn(tree: string, trials: readonly Trial[]): Promise<Verdict | string> {
   return ask([join(tree, judgeProgram)], trials);
 }
 
-/** Runs unit tests in a separate process; a text says why there is no verdict. */
+/** Runs unit tests in a separate process. Returns an error message if there is no verdict. */
 function runTests(run: TestRun): Promise<readonly FailedTest[] | string> {
   return ask(["--import", "tsx", join(root, "jepsen-like/mutants/test-judge.ts")], run);
 }
@@ -190,7 +190,7 @@ function ask<Reply>(program: readonly string[], request: unknown): Promise<Reply
   });
 }
 
-/** Works on several items at a time. */
+/** Processes items with bounded concurrency. */
 async function inParallel<T>(
   items: readonly T[],
   workers: number,

@@ -71,7 +71,7 @@ export class Client {
       this.#node = network.nodeAt(moved.split(" ")[2] ?? "") ?? this.#node;
       this.close();
     } else if (this.#connection === undefined && this.#options.protocol === "cluster") {
-      // Like any cluster client, it asks another node for the new owner.
+      // Like any cluster client, ask another node for the new owner.
       const next = (network.nodes.indexOf(this.#node) + 1) % network.nodes.length;
       this.#node = network.nodes[next] ?? this.#node;
     }

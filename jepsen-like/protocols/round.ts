@@ -41,7 +41,7 @@ const retryMs = 200;
 const retriesMsMax = 20_000;
 /** Requests in flight from one call of `atRate`; further arrivals are dropped. */
 const inFlightMax = 512;
-/** Sizes on both sides of the limits for remembered results, batches and frames. */
+/** Sizes on both sides of the limits for stored results, batches and frames. */
 const usualSizes = [1, 1, 100, 1000, 5000, 5000, 9000, 20_000];
 const rareSizes = [70_000, 300_000, 1024 * 1024];
 

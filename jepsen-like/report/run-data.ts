@@ -79,8 +79,8 @@ function namedIn(message: string): number[] {
 }
 
 /**
- * The first moment at which something was wrong: when a checker stopped the run, or the end of the
- * operation with the illegal answer.
+ * The time of the first violation: when a checker stopped the run, or when the illegal operation
+ * ended.
  */
 function illegalPoint(
   operations: readonly Operation[],

@@ -17,7 +17,7 @@ export type Coverage = {
   readonly compaction: number;
   readonly handOver: number;
   readonly handOverAborted: number;
-  /** Replicas that moved between nodes, and moves that were given up. */
+  /** Replicas that moved between nodes, and moves that were aborted. */
   readonly moveCommitted: number;
   readonly moveAborted: number;
   readonly split: number;
@@ -32,7 +32,7 @@ export type Coverage = {
   readonly configChange: number;
   /** Mutations that were deduplicated. */
   readonly retryDeduplicated: number;
-  /** Clients that were sent elsewhere because their map was old. */
+  /** Redirects caused by a stale shard map. */
   readonly redirect: number;
   readonly eviction: number;
   readonly outOfMemory: number;
@@ -42,7 +42,7 @@ export type Coverage = {
   readonly lostTail: number;
   readonly tornTail: number;
   readonly refusedStore: number;
-  /** Nodes that were removed from the cluster, and whose process ended by itself. */
+  /** Nodes that were removed from the cluster, and whose process then exited. */
   readonly removal: number;
   /** A process exited because of a duplicate node ID. */
   readonly namesakeEnded: number;
@@ -57,7 +57,7 @@ export type Coverage = {
   /** Streams of map changes that were opened, and changes that arrived on them. */
   readonly mapReset: number;
   readonly mapDelta: number;
-  /** Answers of near caches, invalidations that they received, and gaps in their streams. */
+  /** Near cache hits, received invalidations, and gaps in their streams. */
   readonly nearHit: number;
   readonly nearInvalidated: number;
   readonly streamGap: number;

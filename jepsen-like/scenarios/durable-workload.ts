@@ -88,7 +88,7 @@ export class DurableLoad {
     return this.#busy === 0 ? undefined : `${this.#busy} durable requests`;
   }
 
-  /** One more request of every client. */
+  /** Sends one more request from every client. */
   askAll(): void {
     for (const client of this.#clients) this.#begin(client, () => undefined);
   }
@@ -152,7 +152,7 @@ export class DurableLoad {
       const last = list.findLast((number) => number % keyCount === key);
       return last === undefined ? value === 0 || (isFull && !list.includes(value)) : value === last;
     });
-    // A request that was given up may still arrive after later ones.
+    // An abandoned request may still arrive after later ones.
     const isOwn = list.includes(client.sent) && new Set(list).size === list.length;
     demand(isConsistent && isOwn, "I46", () => `a state that never existed: ${reported()}`);
     const added = list.filter((number) => number === client.sent || client.doubtful.has(number));

@@ -13,7 +13,7 @@ import { type WorkloadKnobs, workloadNamespaces } from "./workload.js";
 
 export type PlannedFault = {
   readonly name: FaultName;
-  /** True milliseconds after the faults begin. */
+  /** Simulator milliseconds after the faults begin. */
   readonly at: number;
   readonly duration: number;
   /** Seeds the choice of the victim. */

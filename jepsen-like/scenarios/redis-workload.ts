@@ -25,7 +25,7 @@ export const redisNamespace = {
   config: { write_concern: "insync", eviction: "none", max_bytes: "16mb" },
 } as const;
 
-/** The first cluster version in which a transaction with scripts is one step. */
+/** The first cluster version in which a transaction with scripts is one atomic operation. */
 export const redisVersionNeeded = 3;
 
 const tags = ["a", "b"];
@@ -246,7 +246,7 @@ export class RedisLoad {
     );
     history.push({ operation: { actions, replies }, invokedAt, endedAt: this.#cluster.now });
     this.#cluster.facts.redisTransactions++;
-    // A wait that found nothing is not remembered, so a lost attempt of it may still pop.
+    // An empty blocking pop is not deduplicated, so a lost attempt may still consume an element.
     if (isInDoubt && actions[0]?.f === "blocking-pop" && replies[0] === "") addUnknown();
   }
 }

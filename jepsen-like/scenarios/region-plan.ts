@@ -16,7 +16,7 @@ const layouts = [
   ["eu", "us", "us", "eu", "us"],
 ] as const;
 
-/** The plan in several regions. */
+/** Converts a plan to multiple regions. */
 export function spreadOut(plan: Plan): Plan {
   const random = new Random(plan.seed ^ 0x9e01);
   const of = random.pick(layouts);
@@ -34,7 +34,7 @@ export function spreadOut(plan: Plan): Plan {
       survive,
       regionPatienceMs: random.pick([2000, 8000, 60_000]),
       onHomeLost: random.pick(["cold", "stale", "stale"] as const),
-      // With several in a region, one passes the records on.
+      // With several read replicas in a region, one relays the records.
       followers: random.pick([1, 2]),
     },
     witness: random.chance(0.3) ? "ap" : "",

@@ -56,7 +56,7 @@ export type RunWatch = {
 /** Virtual milliseconds within which a new cluster serves, and a healed one is healthy again. */
 const bootMsMax = 15_000;
 const healMsMax = 25_000;
-/** Regions wait for each other longer before anything moves. */
+/** Multi-region clusters have longer timeouts, so they take longer to recover. */
 const regionsHealMsMax = 60_000;
 /** How long clients continue after everything is healed. */
 const calmMs = 3000;
@@ -101,7 +101,7 @@ class Run {
   #stoodStillMs = 0;
   /** Total time for which the network held messages back, to deliver them late. */
   #heldMs = 0;
-  /** How far wall clocks jumped while nothing else counted the time of a node's replicas. */
+  /** Total wall clock jumps while a node was down, which skew the age of its checkpoints. */
   #shiftedMs = 0;
 
   constructor(plan: Plan, { print, recording }: RunWatch) {

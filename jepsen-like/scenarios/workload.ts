@@ -279,7 +279,7 @@ export class MixedWorkload implements Workload {
     return intent({ namespace: name, key, action, insync: insync || action.f === "delete" });
   }
 
-  /** A write that needs the room of many others. */
+  /** A write that needs as much memory as many others. */
   #largeIntent(random: Random): Intent {
     const namespace = random.pick(["small", "full", "full"]);
     const value = this.#value("l").padEnd(random.between(100, largeMax), ".");

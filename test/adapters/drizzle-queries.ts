@@ -71,7 +71,6 @@ const postsRelations = relations(posts, ({ one }) => ({
 const tables = { users, groups, members, posts };
 const schema = { ...tables, usersRelations, groupsRelations, membersRelations, postsRelations };
 
-/** Makes the tables and their rows. */
 export const drizzleTables = `
   CREATE TYPE role AS ENUM ('admin', 'member');
   CREATE TABLE users (id int PRIMARY KEY, name text NOT NULL, role role NOT NULL,

@@ -20,7 +20,6 @@ export interface Database {
   names: { first_name: string };
 }
 
-/** Makes the tables and their rows. */
 export const kyselyTables = `
   CREATE TYPE species AS ENUM ('dog', 'cat');
   CREATE TABLE person (id int PRIMARY KEY, first_name text NOT NULL,

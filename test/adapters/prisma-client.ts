@@ -1,6 +1,5 @@
-// A client of Prisma without generated files: `npx prisma generate` puts the same description of
-// the schema into a class. It was taken from there; the generator is too large a package for one
-// test.
+// A Prisma client without generated files. The schema description comes from `npx prisma generate`,
+// which is too large a dependency for one test.
 import { readFileSync } from "node:fs";
 import { PrismaPg } from "@prisma/adapter-pg";
 import { type GetPrismaClientConfig, getPrismaClient } from "@prisma/client/runtime/client";

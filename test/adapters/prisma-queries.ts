@@ -12,7 +12,6 @@ const tables = `
     "B" text REFERENCES "Tag" ON DELETE CASCADE, PRIMARY KEY ("A", "B"));
   CREATE TABLE "_Friends" ("A" int REFERENCES users, "B" int REFERENCES users,
     PRIMARY KEY ("A", "B"))`;
-/** Makes the tables and their rows. */
 export const prismaTables = `
   CREATE TYPE "Role" AS ENUM ('ADMIN', 'USER');
   ${tables};

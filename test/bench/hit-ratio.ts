@@ -130,7 +130,7 @@ function measure(trace: Trace, options: Options): Row[] {
   const whole = sizes === undefined ? trace.distinct : sizes.reduce((sum, size) => sum + size, 0);
   const wanted = [
     ...options.percents.map((percent) => {
-      // Of a short trace one item is more than was asked for, but no cache has less.
+      // A cache holds at least one item, even if that exceeds the percentage for a short trace.
       return { percent, size: Math.max(1, Math.round((whole * percent) / 100)) };
     }),
     ...options.items.map((items) => ({

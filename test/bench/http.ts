@@ -50,7 +50,7 @@ async function bench({ basePort, quick }: BenchOptions): Promise<BenchResult> {
       node.push(await cost(basePort + httpOffset, cluster.program("n1").pid, one));
       peer.push(await cost(basePort + emptyOffset, empty.pid, one));
     }
-    // The first round compiles the code.
+    // The first round is JIT warm-up.
     const [cpuUs, emptyCpuUs] = [rounded(median(node.slice(1))), rounded(median(peer.slice(1)))];
     say(`${cpuUs} µs, and ${emptyCpuUs} µs at the empty server`);
     rows.push({ name, cpuUs, emptyCpuUs, perCoreSecond: Math.round(1e6 / cpuUs) });

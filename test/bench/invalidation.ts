@@ -1,6 +1,6 @@
 // `npm run bench:invalidation`: what an invalidation by tag costs over 64 shards with up to a
-// million tagged items, and when every near cache has heard of it. Ten times the items, the same
-// time: nothing is scanned. `--only small` loads the first tenth only.
+// million tagged items, and when every near cache has received it. Nothing is scanned, so the time
+// should not depend on the item count. `--only small` loads the first tenth only.
 
 // Imported first, so that the client runs with a node's engine flags.
 import "../../src/server/engine-flags.js";
@@ -62,7 +62,7 @@ async function bench(spec: BenchOptions, budget: TimeBudget): Promise<BenchResul
   const items = cluster.client.namespace(namespace);
   const parts: Part[] = [];
   let loaded = 0;
-  /** Tags that were invalidated: no round has one whose items are dead. */
+  /** Counts invalidated tags, so that each round uses a tag with live items. */
   let killed = 0;
   for (const count of [size.items, size.items * growth]) {
     say(`${count} items`);
@@ -149,7 +149,7 @@ class Audience implements AsyncDisposable {
       audience.#pools.push(pool);
       audience.#caches.push(near);
     }
-    // Eight applications would not all ask at the same moment.
+    // Stagger the requests, as independent applications would.
     let next = 0;
     audience.#ticks = setInterval(() => {
       router.learn(client.map, performance.now());
@@ -164,7 +164,7 @@ class Audience implements AsyncDisposable {
     return audience;
   }
 
-  /** Whether every near cache could answer for every shard. */
+  /** Whether every near cache could serve every shard. */
   #isComplete({ shards }: ClusterMap): boolean {
     const now = performance.now();
     return this.#caches.every(({ table: kept }) =>
@@ -181,7 +181,7 @@ class Audience implements AsyncDisposable {
     });
   }
 
-  /** The same connections; what they bring is counted after the near cache has taken it. */
+  /** Wraps the connections to count events after the near cache has processed them. */
   #listening(connect: NearConnect): NearConnect {
     return (address, receive) =>
       connect(address, {

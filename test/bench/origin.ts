@@ -1,5 +1,5 @@
-// `npm run bench:origin`: 10,000 callers meet a cold cache in front of a database that may get 30
-// loads at once. Also while a node is killed, and after the database has failed for a while.
+// `npm run bench:origin`: 10,000 callers hit a cold cache in front of a database that allows 30
+// concurrent loads. Also while a node is killed, and after the database has failed for a while.
 
 import { setTimeout as delay } from "node:timers/promises";
 import { type BurstReport, LoaderFleet } from "../demo/loaders/fleet.js";

@@ -51,7 +51,7 @@ const overheadBytes = 250;
 const appItems = 20_000;
 /** Writes in flight while the clusters are filled. */
 const writers = 512;
-/** The application: so many callers, each with a pause between two operations. */
+/** The application's concurrent callers. Each pauses between operations. */
 const callers = 8;
 const pauseMs = 4;
 const writeEvery = 10;
@@ -119,7 +119,7 @@ async function measured({ get, set, move }: Subject, back: boolean): Promise<Run
   };
 }
 
-/** Shards that n1 leads and n3 has no copy of go to n3 and back, their backups stay. */
+/** Moves n1's primaries that have no replica on n3 to n3 and back. Their backups do not move. */
 async function holdfast(
   cluster: BenchCluster,
   megabytes: number,

@@ -13,7 +13,7 @@ import { RedisProcess, redisVersion } from "../support/redis-server.js";
 import { quantile, rounded } from "../support/samples.js";
 
 const valueBytes = 1000;
-/** Two copies over three nodes: each node has two thirds of them. */
+/** Two replicas over three nodes: each node has two thirds of the items. */
 const itemCount = { quick: 150_000, full: 1_500_000 } as const;
 const missedShare = 0.01;
 const node = "n2";

@@ -17,7 +17,7 @@ const cases = [
   { items: 320_000, valueBytes: 100 },
   { items: 40_000, valueBytes: 1000 },
   { items: 4500, valueBytes: 10_000 },
-  // The costs must not be fitted to this one, which checks them.
+  // A holdout case: it validates the cost model, so the model must not be fitted to it.
   { items: 15_000, valueBytes: 3000, copies: 3 },
 ];
 

@@ -51,7 +51,7 @@ export type Expected =
       readonly put: Omit<NaiveItem, "version"> | undefined;
     };
 
-/** Eight classes to a power of two, found by looking at them all. */
+/** Eight size classes per power of two, found by linear search. */
 export function naiveFootprint(
   item: Pick<NaiveItem, "key" | "value" | "tags" | "graceMs" | "sourceVersion" | "isLoaded">,
 ): number {
@@ -107,7 +107,7 @@ export class NaiveShard {
       .map((one) => one.at);
   }
 
-  /** Killed by a record: an invalidation, or a time that passed its expiry and grace. */
+  /** Whether a record has invalidated the item, or advanced time past its expiry and grace. */
   isDead(item: NaiveItem): boolean {
     return isOver(item, this.#passed) || this.killsOf(item).length > 0;
   }

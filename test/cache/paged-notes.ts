@@ -1,5 +1,5 @@
-// Notes that text-steps.ts keeps in pages (PROTOCOL §18): the item says which pages there are, and
-// each page has some of the notes.
+// A paged list of notes for text-steps.ts (PROTOCOL §18). The item holds the page range, and the
+// pages hold the notes.
 
 import { fromUtf8, utf8 } from "../../src/base/bytes.js";
 import type { StepItems } from "../../src/model/step.js";
@@ -7,7 +7,7 @@ import type { StepItems } from "../../src/model/step.js";
 /** Notes in a page. */
 const notesMax = 3;
 
-/** The pages that the item names, from the first to the last; "-" = it is no such item. */
+/** The item's first and last page, or "-" if it is not a paged item. */
 function rangeOf(items: StepItems, key: Uint8Array): [first: number, last: number] | undefined {
   const item = items.get(key);
   const match = item && /^notes (\d+) (\d+)$/.exec(fromUtf8(item.value));

@@ -1,4 +1,4 @@
-// Requests and configs with everything defaulted, so that a test names only what it is about.
+// Request and configuration builders with defaults, so that tests specify only relevant fields.
 import { utf8 } from "../../src/base/bytes.js";
 import type { ConfigRecord } from "../../src/model/data-record.js";
 import type {
@@ -44,7 +44,7 @@ export function setRequest(
   };
 }
 
-/** Redeems the lease of this stamp with a value. */
+/** Fills a key under the load lease with this stamp. */
 export function fillRequest(
   key: string,
   lease: number,

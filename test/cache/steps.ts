@@ -1,4 +1,4 @@
-// Random steps for a shard: what clients, operators, time and the driver may do to it.
+// Random operations on a shard: client requests, configuration changes, time and maintenance.
 import fc from "fast-check";
 
 type Named = { readonly ns: string; readonly key: string };

@@ -1,4 +1,4 @@
-// A small program for tests of the step interface itself. A call is text: what to do, then keys.
+// A minimal interpreter for testing atomic operations. A call is a verb followed by keys.
 
 import { fromUtf8, utf8 } from "../../src/base/bytes.js";
 import { CacheError } from "../../src/model/cache-error.js";

@@ -3,10 +3,10 @@
 import { runCachectl } from "../../cli/program.js";
 import type { Terminal, TerminationSignal } from "../../cli/terminal.js";
 
-/** The output of a run, and how it ended. */
+/** The output and exit code of a run. */
 export type Run = { readonly code: number; readonly out: string; readonly err: string };
 
-/** A terminal that remembers what is written. */
+/** Options for a fake terminal that captures output. */
 export type TerminalOptions = {
   readonly isTerminal?: boolean;
   readonly env?: Record<string, string>;

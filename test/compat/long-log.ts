@@ -32,7 +32,7 @@ export function hashOfLongLog(): number {
     const item = { expect: expectation(1), to: restarted, cold: true, keptThrough: 0 };
     apply({ kind: "failover", fence: undefined, items: [item], reason: "empty" });
   }
-  // To remember all of them one by one takes long; the last ones decide.
+  // Applying every request would be slow, and only the last ones affect the state.
   const answer = { ok: true, index, conflicts: [], value: 0 } as const;
   const rows = Array.from({ length: limits.adminRequestsMax - 1 }, (_, at) => {
     return [`request-${at}`, { index: at + 1, result: answer }] as const;

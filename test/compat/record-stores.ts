@@ -82,7 +82,7 @@ function jsonByRows(facts: StoredFacts): string {
   return `{${parts.join()}\n}\n`;
 }
 
-/** Stops a cluster that holds items of each kind: it keeps them (PROTOCOL §12). */
+/** Stops a cluster that holds items of each kind: it writes checkpoints (PROTOCOL §12). */
 async function leaveItems(build: string): Promise<void> {
   const directory = mkdtempSync(join(tmpdir(), "holdfast-items-"));
   try {
@@ -109,7 +109,7 @@ try {
   await live(cluster, build);
   const facts = await knownBy(cluster, build);
   await cluster.leave(kept);
-  // The other way to a store: a snapshot instead of a log.
+  // Also record a store that starts from a snapshot instead of a log.
   const main = join(build, "dist/src/server/main.js");
   const from = ["--recover-from", join(kept, "n1"), "--data", join(kept, "recovered")];
   execFileSync(process.execPath, [main, "--id", "n1", ...from]);

@@ -3,7 +3,6 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 
-/** A release. */
 export type Release = {
   readonly commit: string;
   /** The versions that its clusters support. */

@@ -18,7 +18,7 @@ export type StoredFacts = {
   readonly losses: readonly LossView[];
 };
 
-/** The parts that only one process of one machine needs. */
+/** Transient files that are specific to one process or machine. */
 const passing = /(?:^|\/)(?:LOCK|LOG|LOG\.old|config\.json|node\.log|node\.out)$/;
 
 /** Packs all files in a directory into one buffer. */
@@ -30,7 +30,7 @@ export function packed(folder: string): Buffer {
     .sort();
   const files = new Map(paths.map((path) => [path, readFileSync(join(folder, path))]));
   const { BROTLI_PARAM_LGWIN, BROTLI_MAX_WINDOW_BITS } = constants;
-  // The voters' stores are nearly alike: the window must reach from one to the next.
+  // The voters' stores are nearly identical, so the compression window must span two of them.
   const params = { [BROTLI_PARAM_LGWIN]: BROTLI_MAX_WINDOW_BITS };
   return brotliCompressSync(serialize(files), { params });
 }

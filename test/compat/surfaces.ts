@@ -7,7 +7,7 @@ import { linesOfProto } from "./surfaces/proto.js";
 import { linesOfLibrary } from "./surfaces/sdk.js";
 import { linesOfPrograms } from "./surfaces/server.js";
 
-/** The lines by the name of their file; each is made when it is asked for. */
+/** Lazily generated lines, by file name. */
 export const surfaces: Readonly<Record<string, () => string[] | Promise<string[]>>> = {
   "sdk.txt": () => linesOfLibrary(home),
   "proto.txt": () => linesOfProto(home),
@@ -20,7 +20,7 @@ export const surfaces: Readonly<Record<string, () => string[] | Promise<string[]
 export function broken(old: readonly string[], now: readonly string[]): string[] {
   const [before, after] = [new Set(old), new Set(now)];
   const isThere = (line: string): boolean => {
-    // The name of a flag's value is for people, and may be improved.
+    // A flag's placeholder is only documentation, and may change.
     const flag = /^(?:holdfast|npm start) --\S+ /.exec(line)?.[0];
     // A line without a kind or value may have one now.
     const hasKind = now.some((one) => one.startsWith(flag ?? `${line} `));

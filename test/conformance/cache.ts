@@ -7,7 +7,7 @@ import { clientConformance, code, fresh } from "./client.js";
 
 /**
  * Defines the suite; `open` gives the cache to test, whose namespaces are `default` and `other`.
- * `pass` lets its time pass, if it has a time of its own.
+ * `pass` advances its fake clock, if it has one.
  */
 export function cacheConformance(open: () => Cache, pass: (ms: number) => void = () => {}): void {
   const items = () => open().namespace("default", { codec: text });

@@ -19,7 +19,7 @@ function findChromium(): string | undefined {
 
 const path = findChromium();
 
-/** Why there is no browser, for tests that are skipped then; undefined = there is one. */
+/** The reason to skip browser tests, or undefined if a browser is installed. */
 export const noBrowser =
   path === undefined ? "no chromium on the PATH (apt-get install chromium)" : undefined;
 

@@ -82,7 +82,7 @@ export class SimulatedSource implements ConsoleSource {
     return () => this.#listeners.delete(listener);
   }
 
-  /** Tells all pages that something has changed. */
+  /** Notifies all open pages of a change. */
   changed(): void {
     for (const listener of this.#listeners) listener();
   }

@@ -17,7 +17,7 @@ import { expectationOf, type Member, type Shard } from "../../src/model/shard-ma
 export const gib = 1024 ** 3;
 export const mib = 1024 ** 2;
 
-/** Fields of a command that only some tests care for. */
+/** Fields of a command that only some tests need. */
 type Logged = { requestId?: string; basisIndex?: number; at?: number; by?: string };
 
 export class Machine {

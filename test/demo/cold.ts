@@ -1,5 +1,5 @@
-// `npm run demo:cold`: a cache is empty, and every application asks the database at once. How many
-// loads run there, without a budget, with one, and with Redis? Draws it on a small page.
+// `npm run demo:cold`: all applications miss an empty cache at once. Charts the concurrent database
+// loads without an origin limit, with one, and with Redis.
 
 import { mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -43,7 +43,7 @@ async function onRedis(port: number): Promise<Run[]> {
   return [{ name: `Redis ${version} with ioredis`, color: "#b3261e", report }];
 }
 
-/** Loads at once over time, one line for each run. */
+/** Concurrent loads over time, one line for each run. */
 function page(runs: readonly Run[]): string {
   const [width, height] = [800, 300];
   const lastMs = Math.max(...runs.map(({ report }) => report.tookMs));

@@ -1,6 +1,6 @@
 // `npm run demo:memory`: three real nodes, one namespace with too much memory and one with too
 // little. Shows the report, what it costs, a step of `balance=auto`, and whether the advised move
-// brings what the curve has promised. Takes about ten minutes, most of it waiting for the step.
+// achieves the predicted hit ratio. Takes about ten minutes, most of it waiting for the step.
 // `--quick` uses fewer items and does not wait.
 
 import { setTimeout as delay } from "node:timers/promises";

@@ -1,5 +1,5 @@
-// `npm run demo:regions`: what people in three regions see while a row changes, a region is cut off
-// and comes back, and the home region dies.
+// `npm run demo:regions`: what clients in three regions see while a row changes, a region is
+// partitioned and recovers, and the home region dies.
 
 import { propertyTable } from "../../cli/output/table.js";
 import { oneWayMs, type RegionClient, RegionCluster } from "../bench/regions/region-cluster.js";
@@ -13,7 +13,7 @@ const [home, away] = ["eu", "us"] as const;
 const key = "price";
 const readMs = flags.quick ? 300 : 3000;
 
-/** The same time in all processes of this machine. */
+/** A clock that all processes on this machine share. */
 const clock = (): number => performance.timeOrigin + performance.now();
 
 function notify(text: string): void {

@@ -38,7 +38,7 @@ const pauseMs = 2000;
 /** Load before anything is measured: processes that were just started still compile their code. */
 const warmUpMs = 10_000;
 const stepMsMax = 120_000;
-/** Items that are only read: a copy that began empty would show. */
+/** Read-only items, which would reveal a replica that started empty. */
 const itemCount = 5000;
 /** Every nth read is of the same item, which makes its shard the hottest. */
 const hotEvery = 4;
@@ -120,7 +120,7 @@ async function splitHottest(client: CacheClient): Promise<void> {
   await untilDone(client, (await client.admin.splitShard({ shard })).id);
 }
 
-/** Gives a voter's place to another node and waits until all agree. */
+/** Replaces a voter, and waits until all nodes have applied the change. */
 async function replaceVoter(
   { admin }: CacheClient,
   dead: string,

@@ -165,7 +165,7 @@ export class Kubelet implements AsyncDisposable {
     for (let restarts = 0; !pod.isDeleted; await delay(syncMs)) {
       const { isOver, said } = need(pod.program, "container");
       if (isOver && !pod.hasCrashed) {
-        // Only a node that learns of its removal has a reason to end, and only once.
+        // A node may exit only when it learns of its removal, and only once.
         if (!removal.test(said) || restarts++ > 0) throw new Error(said);
         this.#startContainer(pod);
       }
@@ -182,7 +182,7 @@ export class Kubelet implements AsyncDisposable {
     const program = need(pod.program, "container");
     const startedAt = performance.now();
     const preStop = containerOf(pod).lifecycle?.preStop?.exec?.command;
-    // Kubernetes goes on when the hook fails, and ends it with its container.
+    // Kubernetes continues when the hook fails, and kills it with its container.
     const hook = preStop && this.#exec(pod, preStop);
     await Promise.race([hook?.end(), program.end()]).catch(() => undefined);
     await hook?.kill();

@@ -1,5 +1,5 @@
-// Machines of a test: each is a process with an address and a file system of its own, as a
-// container has them. Names are in their /etc/hosts. Only root can make them.
+// Container-like test machines: each is a process with its own address, file system and /etc/hosts.
+// Creating them requires root.
 import { type ChildProcess, execFileSync, type SpawnOptions, spawn } from "node:child_process";
 import { once } from "node:events";
 import { cpSync, existsSync, mkdirSync, mkdtempSync, symlinkSync, writeFileSync } from "node:fs";
@@ -76,7 +76,7 @@ export class Machine {
   readonly address: string;
   readonly etc: string;
   readonly #lan: Lan;
-  /** It ends with this process, since it reads from it. */
+  /** Reads from a pipe to this process, so that it exits when this one does. */
   readonly #holder: ChildProcess;
 
   private constructor(lan: Lan, holder: ChildProcess, address: string, etc: string) {

@@ -48,7 +48,7 @@ export class Program {
     );
   }
 
-  /** Ends it at once, with the processes that it has started, as the end of a container does. */
+  /** Kills the process and its children, as stopping a container does. */
   async kill(): Promise<void> {
     const { pid } = this.#child;
     if (pid === undefined || this.isOver) return;

@@ -40,7 +40,7 @@ const say = (text: string): void => void process.stdout.write(`${text}\n`);
 /** The nodes of one kind of deployment. */
 type Cluster = {
   start(node: number): Promise<void>;
-  /** Waits until it is ready and all copies are there. */
+  /** Waits until it is ready and all shards are fully replicated. */
   untilReady(node: number): Promise<void>;
   stop(node: number): Promise<void>;
 };

@@ -1,7 +1,7 @@
 // Polling for conditions in the deployment checks.
 import { setTimeout as delay } from "node:timers/promises";
 
-/** Far above what anything takes, so that no verdict depends on how busy the machine is. */
+/** Generous, so that results do not depend on machine load. */
 const timeoutMs = 300_000;
 
 /** Polls until the result is undefined. @throws {Error} with the last result on timeout */

@@ -17,9 +17,7 @@ const { values } = parseArgs({
 });
 
 const perRound = 2000;
-/**
- * The memory that the node may take beyond that after the first rounds, when all its code has run.
- */
+/** The permitted memory growth after the warm-up rounds. */
 const growthMax = 96 * 1024 * 1024;
 const warmRounds = 5;
 

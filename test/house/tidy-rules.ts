@@ -1,5 +1,6 @@
-// The house rules that neither the compiler nor the linter knows, each as a function from one file
-// to its findings. tidy.test.ts runs them over the repository, rules.test.ts breaks each of them.
+// Repository conventions that the compiler and linter do not check, each as a function from one
+// file to its findings. tidy.test.ts runs them over the repository, rules.test.ts breaks each of
+// them.
 import ts from "typescript";
 
 /** One broken rule at one place. */
@@ -116,7 +117,7 @@ export const fileLength: Rule = (file) => {
   return [{ rule: "file-length", at: `${file.path}:${fileLinesMax + 1}`, message }];
 };
 
-/** A name says what a file holds; these names fit anything. */
+/** Rejects generic file names. */
 export const fileName: Rule = (file) => {
   const name = file.path.slice(file.path.lastIndexOf("/") + 1);
   const vague = /(?:^|[-.])(?:utils?|common|helpers?|managers?|misc|part-?\d+)(?=[-.])/.test(name);
@@ -166,7 +167,7 @@ function isValueUse(node: ts.Identifier): boolean {
   return !("name" in parent && parent.name === node) || ts.isShorthandPropertyAssignment(parent);
 }
 
-/** Below driver/ nothing awaits: a core answers before it returns. */
+/** Code below driver/ is synchronous. */
 export const noPromise: Rule = (file) => {
   if (!isBelow(file, promiseFree)) return [];
   return findNodes(file, "no-promise", (node) => {
@@ -219,7 +220,7 @@ export const noPrivateAccessor: Rule = (file) =>
       : undefined,
   );
 
-/** A gRPC client is dialled as wire/dialing says: any other follows proxies, and misreads hosts. */
+/** gRPC clients must use wire/dialing. The defaults follow proxies and misparse some host names. */
 export const dialledByName: Rule = (file) =>
   findNodes(file, "dialled-by-name", (node, source) => {
     if (!ts.isNewExpression(node) || node.expression.getText(source) !== "Client") return undefined;
@@ -266,7 +267,7 @@ export const portsAreTypes: Rule = (file) => {
     }));
 };
 
-/** A path of somebody's machine, a leftover of a merge, or where packages were fetched from. */
+/** Machine-specific paths, merge conflict markers and package registry hosts. */
 const foreign: readonly (readonly [RegExp, string])[] = [
   [/(?<![\w.$}~-])\/(?:home|root|Users|work|workspace)\/\w/, "a path of one machine"],
   [/^(?:<{7}|>{7}) /m, "a leftover of a merge"],

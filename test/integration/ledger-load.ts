@@ -70,7 +70,7 @@ export class LedgerLoad {
     await Promise.all(Array.from({ length: concurrency }, work));
   }
 
-  /** Reads every key; one line for each that is not as it was acknowledged. */
+  /** Reads every key, and returns a line for each that differs from its acknowledged state. */
   async findings(): Promise<string[]> {
     const findings: string[] = [];
     const entries = this.#ledger.entries();

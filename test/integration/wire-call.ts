@@ -1,5 +1,5 @@
-// Calls as any gRPC client would make them, to one node and with nothing between: the generated
-// definitions, a deadline, and the refusal with its trailer as a value.
+// Direct gRPC calls to one node without the SDK. Errors are returned as values, with their
+// trailers.
 import { Client, credentials, Metadata, type ServiceError } from "@grpc/grpc-js";
 import { cache } from "../../src/gen/messages.js";
 

@@ -1,5 +1,5 @@
-// A load balancer in front of the proxy ports, as deployments have one: each connection goes to the
-// next node that takes it, and ends when that node ends it.
+// A round-robin TCP load balancer in front of the proxy ports. A connection closes when its node
+// closes it.
 
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";

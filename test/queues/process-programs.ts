@@ -38,13 +38,13 @@ function processProgram({ needs, worker, producer, ...described }: Processes): P
       let isEnding = false;
       const launch = ([program, ...args]: CommandLine): ChildProcessWithoutNullStreams => {
         const child = spawn(program, args, { cwd: folder, env, detached: true });
-        // Workers have processes of their own, and none of them notices that this one is gone.
+        // Workers have child processes, none of which exits with this one.
         const endGroup = (): void => {
           process.off("exit", endGroup);
           try {
             if (child.pid !== undefined) process.kill(-child.pid, "SIGKILL");
           } catch {
-            // All have ended.
+            // All have already exited.
           }
         };
         process.on("exit", endGroup);
@@ -54,7 +54,7 @@ function processProgram({ needs, worker, producer, ...described }: Processes): P
           createInterface({ input }).on("line", receive);
         return child;
       };
-      // RQ's worker ends when a connection does at the wrong moment, and expects a supervisor.
+      // RQ's worker can exit when its connection drops, and expects a supervisor.
       const supervised = (): ChildProcessWithoutNullStreams =>
         launch(worker).once("exit", () => {
           if (isEnding) return;
@@ -80,8 +80,8 @@ function processProgram({ needs, worker, producer, ...described }: Processes): P
 }
 
 /**
- * All three take a job out of its list before they note that they have it, so each connection that
- * fetches may lose one. Producers repeat what was unanswered.
+ * All three pop a job before they record it as claimed, so each fetching connection may lose one.
+ * Producers retry unanswered requests.
  */
 export const processPrograms: readonly Program[] = [
   processProgram({

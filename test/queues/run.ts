@@ -21,9 +21,9 @@ const timeoutMs = 45_000;
 
 type Stage = {
   readonly name: string;
-  /** How often it ends the programs' connections. */
+  /** How often it drops the programs' connections. */
   readonly cuts: number;
-  /** Whether nodes are asked to stop, and not killed. */
+  /** Whether nodes shut down gracefully instead of being killed. */
   readonly isPlanned?: boolean;
   readonly run: () => Promise<unknown>;
 };
@@ -78,7 +78,7 @@ async function check({ basePort, only }: BenchOptions): Promise<BenchResult> {
   }
 }
 
-/** The node that leads the one shard of the queues. */
+/** The primary of the queues' shard. */
 async function primaryOf({ client }: BenchCluster): Promise<string> {
   // The id of a namespace is the version of its first config.
   const slot = homeSlotOf(namespaceId((await client.admin.namespace("jobs")).configVersion));

@@ -34,7 +34,10 @@ export class RandomWorld {
   readonly nodes: SimNode[] = [];
   readonly checker = new GroupChecker();
   readonly seed: number;
-  /** Chances, drawn by seed: a fault left out lets the others reach further (swarm testing). */
+  /**
+   * Fault probabilities, chosen by seed. Disabling some faults lets others reach deeper states
+   * (swarm testing).
+   */
   readonly faults: Readonly<
     Record<"crash" | "cut" | "loss" | "repeat" | "overtake" | "pause" | "tear" | "heal", number>
   >;
@@ -200,7 +203,7 @@ export class RandomWorld {
       // A new leader continues with a change that another began.
       node.raft.proposeMembership({ kind: "leaveJoint" }, this.now);
     } else if (chance < 0.98) {
-      // Never n8, which may be bound to a store that nobody has.
+      // Never n8, which may be bound to a store that does not exist.
       const chosen = this.nodes.filter(({ id }) => id !== "n8" && random.chance(0.6));
       const voters = chosen.map(({ id }) => nodeId(id));
       const begun = node.raft.proposeMembership({ kind: "changeVoters", voters }, this.now);

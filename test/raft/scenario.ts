@@ -1,5 +1,5 @@
-// Runs a scenario text: commands to a small group, and below each what happened. The texts are read
-// as prose and compared as goldens; see test/scenarios/raft-election.txt for how one looks.
+// Runs a data-driven Raft scenario: commands, each followed by its expected output. See
+// test/scenarios/raft-election.txt for an example.
 
 import { fromUtf8 } from "../../src/base/bytes.js";
 import { logIndex, nodeId } from "../../src/model/ids.js";
@@ -229,7 +229,7 @@ class Scenario {
   }
 }
 
-/** Cuts the words at the keywords, in their order; absent keywords give empty parts. */
+/** Splits the arguments at the keywords, in their order; absent keywords give empty parts. */
 function split(words: string[], keywords: string[]): string[][] {
   const parts: string[][] = [[], ...keywords.map(() => [])];
   let part = 0;

@@ -163,7 +163,7 @@ export class LoneNode {
   }
 }
 
-/** The messages of one kind, by default to anybody. */
+/** The messages of one kind, by default to any recipient. */
 export function only<Kind extends MessageKind>(
   messages: readonly RaftMessage[],
   kind: Kind,

@@ -28,7 +28,7 @@ export type RedisNode = AsyncDisposable & {
 };
 
 /**
- * Starts the node and waits until it serves all shards and knows the newest formats.
+ * Starts the node and waits until it serves all shards and runs the latest cluster version.
  * @param more additional flags
  */
 export async function startRedisNode(
@@ -50,8 +50,7 @@ export async function startRedisNode(
     redis: `127.0.0.1:${cluster}`,
     "redis-proxy": `127.0.0.1:${proxy}`,
     log: join(data, "node.log"),
-    // The lease is so long that a busy machine cannot end it: the node shares this process with its
-    // clients.
+    // The node shares this process with its clients, so use a lease that outlasts any stall.
     ...(isInitialVoter ? { shards: "8", "lease-ms": "10000" } : {}),
     ...more,
   };

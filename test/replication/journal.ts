@@ -41,7 +41,7 @@ export class Journal {
     return this.#begun.has(epoch);
   }
 
-  /** Takes a record that some replica applied. @throws when the sequence names another one (I9) */
+  /** Records an applied record. @throws if its sequence already belongs to a different one (I9) */
   note(sequence: Sequence, record: DataRecord, time: ShardTime): void {
     const writer = new Writer();
     encodeDataRecord(writer, record);

@@ -48,7 +48,7 @@ export class ReplicaNode {
     this.replica = new Replica({ shard: theShard, self: member, store, settings, logMemory, send });
   }
 
-  /** Tells the replica the shard's record. */
+  /** Gives the replica a new shard record. */
   configure(shard: Shard, now: Instant): void {
     const begins = sameMember(shard.primary, this.member) && shard.epoch > this.replica.epoch();
     if (begins) {
@@ -148,7 +148,7 @@ export function setRequest(
   };
 }
 
-/** The store itself, except that every record is noted in the journal before it applies. */
+/** Wraps the store, so that every record is added to the journal before it is applied. */
 function observed(store: ShardStore, journal: Journal): ShardStore {
   return new Proxy(store, {
     get(target, property) {

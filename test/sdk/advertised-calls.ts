@@ -18,7 +18,7 @@ export let other: OneNode;
 /** Reach the nodes of the two clusters directly. */
 let witness: CacheClient;
 export let otherWitness: CacheClient;
-/** An origin that responds with the path, and a cache in front that records its purges. */
+/** An origin that responds with the path, and a proxy cache that records its purges. */
 let web: Server;
 let webUrl: string;
 const purges: string[] = [];
@@ -146,7 +146,7 @@ const calls: Readonly<Record<string, (trial: Trial) => Promise<void>>> = {
     expect(await stored(keys)).toEqual(keys);
   },
   "cachectl on single nodes": async ({ flags }) => {
-    // It gives each node a second only.
+    // This call allows only one second per node.
     await eventually(async () => {
       const { json } = await cachectlJson([...flags, "raft", "status"]);
       expect(json).toMatchObject(cluster.nodes.map(({ id }) => ({ node: id, leader: /^n/ })));

@@ -28,7 +28,7 @@ export class FakeCluster implements AsyncDisposable {
   readonly clusterId = "f".repeat(32);
   readonly nodes: FakeNode[] = [];
   readonly items = new Map<string, FakeItem>();
-  /** First outcomes by "client/sequence", as the at-most-once rule keeps them. */
+  /** The deduplication table: first outcomes by "client/sequence". */
   readonly outcomes = new Map<string, number>();
   readonly namespaces = new Map<string, FakeNamespace>();
   /** Keys being loaded: other loaders are refused or kept waiting. */
@@ -43,7 +43,7 @@ export class FakeCluster implements AsyncDisposable {
   /** Admin request ids and the index of their change. */
   readonly changes = new Map<string, number>();
   shards: cache.v1.ShardRecord.$Properties[] = [];
-  /** undefined = no majority is left: no shard serves, and nobody confirms what nodes answer. */
+  /** undefined = quorum is lost: no shard serves, and responses are unconfirmed. */
   leader: string | undefined = "n1";
   /** Whether the desired state is reached. No-op requests are then rejected, as on real nodes. */
   settled = false;
@@ -59,7 +59,7 @@ export class FakeCluster implements AsyncDisposable {
   sequence = 1;
   /** Whether a node that is not the owner forwards, or answers WRONG_OWNER. */
   forwarding = true;
-  /** Whether every shard runs what was committed. */
+  /** Whether every shard has applied the committed settings. */
   effective = true;
 
   /** Starts `nodes` servers on loopback and spreads `shards` shards over them. */

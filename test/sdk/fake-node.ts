@@ -54,7 +54,7 @@ type Handler = (request: never, call: Unary) => unknown;
 /** A node of a fake cluster. */
 export class FakeNode {
   readonly id: string;
-  /** Its name in its answers. */
+  /** The node id in its responses. */
   name: string;
   readonly calls: SeenCall[] = [];
   /** Frames of sessions. */
@@ -125,7 +125,7 @@ export class FakeNode {
     return Promise.resolve();
   }
 
-  /** Tells the watchers of changed shards. */
+  /** Notifies watchers of changed shards. */
   push(shards: readonly cache.v1.ShardRecord.$Properties[]): void {
     if (this.hung) return;
     const { clusterId, mapVersion } = this.#cluster;
@@ -209,7 +209,7 @@ function failureOf(error: unknown) {
   return { code: errorTable[error.code].grpcStatus, details: error.message, metadata };
 }
 
-/** One invalidation that half of the copies have. */
+/** The trace of an invalidation that has reached half of the replicas. */
 function fakeTrace() {
   const copies = [{ name: "n1", ms: 1 }, { name: "n2" }];
   const shards = [{ shard: 0, epoch: 10, sequence: 7, copies }];

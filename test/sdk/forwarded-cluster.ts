@@ -15,7 +15,7 @@ export type ForwardedNode = {
   /** Where it listens. */
   readonly address: string;
   readonly advertised: Forwarder;
-  /** How often it has read its configuration again. */
+  /** The number of configuration reloads. */
   reloads: number;
 };
 

@@ -13,7 +13,7 @@ export class Forwarder implements Disposable {
   connections = 0;
   /** Those of them that carry plain frames. */
   readonly frameSockets: Socket[] = [];
-  /** Whether nodes seem to be of an earlier release, which names no cluster on a socket. */
+  /** Imitates an earlier release, which sends no cluster id on a socket. */
   hidesCluster = false;
   readonly #port: number;
   readonly #sockets = new Set<Socket>();

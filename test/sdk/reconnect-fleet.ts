@@ -228,7 +228,7 @@ export class SimulatedClient {
     }, attempt.overdueAt - time.now);
   }
 
-  /** Answers as the owner, or for it; keeps the caller waiting while there is none. */
+  /** Serves or forwards a request. It blocks while the shard has no owner. */
   #serve(attempt: Attempt): void {
     const { time, nodes, map } = this.#world;
     const { owner, operation } = attempt;

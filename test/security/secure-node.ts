@@ -1,4 +1,4 @@
-// A real node with TLS in this process, its authority, and callers of every kind.
+// A real node with TLS in this process, its CA, and callers of every kind.
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { request } from "node:https";
 import { tmpdir } from "node:os";
@@ -19,7 +19,7 @@ import {
 import { eventually } from "../eventually.js";
 import { type OneNode, startOneNode } from "../server/one-node.js";
 
-/** A folder with an authority. */
+/** A certificate authority in its own directory. */
 export class Authority implements Disposable {
   readonly folder = mkdtempSync(join(tmpdir(), "holdfast-certs-"));
 
@@ -69,7 +69,7 @@ export async function startSecureNode(flags: Record<string, string> = {}): Promi
   const node = await startOneNode({ flags: { ...(await authority.flagsOf("n1")), ...flags } });
   const tls = { ca: authority.ca, ...(await authority.issue({ kind: "user", name: "admin" })) };
   const admin = await connect({ endpoints: [node.address], tls });
-  // Users exist from cluster version 2 on, which a new cluster reaches by itself.
+  // Users exist from cluster version 2 on, which a new cluster reaches automatically.
   await eventually(() => admin.admin.users.list());
   await eventually(() => admin.admin.users.create("early"));
   return {

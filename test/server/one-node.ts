@@ -35,7 +35,7 @@ type Stub = Client &
     | (() => ClientDuplexStream<Message, Message>)
   >;
 
-/** How a refused call looks from outside. */
+/** The status and details of a failed call. */
 export type Refusal = { readonly status: number; readonly error: cache.v1.Error };
 
 export type OneNode = AsyncDisposable & {
@@ -58,8 +58,8 @@ export type OneNode = AsyncDisposable & {
 
 /**
  * Starts the node and waits until it serves all shards.
- * @param leaseMs by default so long that a busy machine cannot end it: the node shares this process
- * with its clients
+ * @param leaseMs by default so long that a busy machine cannot make it expire: the node shares this
+ * process with its clients
  */
 export async function startOneNode({
   leaseMs = 10_000,

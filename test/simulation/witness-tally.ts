@@ -5,7 +5,7 @@ import { type ExpectedFailure, explains } from "../../jepsen-like/expected-failu
 import { dependsOnSpeed } from "../../jepsen-like/protocols/checkers/finding.js";
 import type { FaultName } from "../../jepsen-like/scenarios/live/protocols/plan.js";
 
-/** A witness that works in two of three rounds misses this often once in 60,000 runs. */
+/** A reproducer that works in two of three rounds misses this often once in 60,000 runs. */
 export const missesMax = 10;
 /** A new failure counts once it has occurred in this many rounds of its fault in a row. */
 export const repeatsMax = 3;

@@ -32,7 +32,7 @@ export type Check = `${ProtocolRule}/${string}`;
 export type Finding = {
   readonly check: Check;
   readonly message: string;
-  /** The few calls that show it. */
+  /** The calls that demonstrate the violation. */
   readonly history: readonly string[];
 };
 

@@ -28,7 +28,7 @@ export async function prepareDemand(round: Round, options: DemandOptions): Promi
   const keys = Array.from({ length: keyCount }, () => round.key("demand"));
   const value = sized("demand", valueBytes);
   await round.reliably(namespace, "MSET", ...keys.flatMap((key) => [key, value]));
-  // A delete waits for the backups, so the items have passed the link before it narrows.
+  // A delete waits for the backups, so the items have passed the link before it is throttled.
   await round.reliably(namespace, "DEL", round.key("absent"));
   return () => {
     const capacityPerSecond = bytesPerSecond / valueBytes;

@@ -10,7 +10,7 @@ import type { Stage } from "./stage.js";
 const waitMs = 10_000;
 const knobs = { nodes: 5, voters: 3, shards: 10 } as const;
 
-/** A node that neither votes nor leads anything that the script needs. */
+/** A non-voter that is not the primary of any shard that the scenario uses. */
 function guest(stage: Stage, number = 5): SimNode {
   return stage.node(number);
 }
@@ -178,7 +178,6 @@ const stoppedTogether: Directed = {
   },
 };
 
-/** Scripts of announced returns. */
 export const awaitedReturnScenarios: readonly Directed[] = [
   awaited,
   neverBack,

@@ -20,7 +20,7 @@ import type { Rule } from "./wire.js";
 /** Batches decline writes that must wait for replicas. */
 const namespace = "loose";
 
-/** Runs a command as a step. */
+/** Runs a command as an atomic operation. */
 function run(stage: Stage, node: SimNode, command: string, identity?: RequestIdentity): string {
   const request = { ...step(command), namespace, writeConcern: undefined, identity };
   const executed = call(stage, node, request);

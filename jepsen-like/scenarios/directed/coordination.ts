@@ -26,7 +26,7 @@ import type { Stage } from "./stage.js";
 const namespace = "locks";
 const ttlMs = 60_000;
 
-/** Creates the namespace of the scripts. */
+/** Creates the namespace for these scenarios. */
 function prepare(stage: Stage, config: Readonly<Record<string, string>>): void {
   stage.admin(stage.leader(), "a namespace", (admin, options, done) => {
     admin.createNamespace(
@@ -154,7 +154,7 @@ const coldStart: Directed = {
 
 const max = 5;
 
-/** How many of 3 times `max` events pass. */
+/** Sends 3 × `max` events and counts those that are allowed. */
 function passed(stage: Stage, node: SimNode, key: string): number {
   let count = 0;
   for (let at = 0; at < 3 * max; at++) {

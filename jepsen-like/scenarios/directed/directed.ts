@@ -50,7 +50,7 @@ export function directedKnobs(seed: number): ClusterKnobs {
     },
     timerLateMsMax: random.pick([0.5, 2]),
     clockSpreadPct: random.pick([0, 0.5, 1]),
-    // The leases of quiet nodes end long before the leader believes, which hides its mistakes.
+    // Idle nodes' leases expire long before the leader assumes, which would mask its bugs.
     isWatched: seed % 2 === 0,
   };
 }

@@ -27,7 +27,7 @@ function copied(name: string, of: "files" | "machine"): Directed {
   };
 }
 
-/** Cuts one process of a name off from another node, not the other one. */
+/** Partitions only one of the two processes that share a node id from another node. */
 function cutEnd(stage: Stage, end: string, other: SimNode): void {
   const { network } = stage.cluster;
   network.cut(nodeId(end), other.id, "refuse");
@@ -35,8 +35,8 @@ function cutEnd(stage: Stage, end: string, other: SimNode): void {
 }
 
 /**
- * A node that has just started knows neither process yet, so it receives the copy and passes its
- * registration on. The leader still reaches the first.
+ * A node that has just started knows neither process yet, so it accepts the duplicate and forwards
+ * its registration. The leader still reaches the first.
  */
 const behind: Directed = {
   name: "namesake-behind-another-node",
@@ -56,7 +56,7 @@ const behind: Directed = {
 };
 
 /**
- * The cluster is cut in two, with a process of n3 on either side. The duplicate also reaches n2,
+ * The cluster is partitioned, with a process of n3 on either side. The duplicate also reaches n2,
  * which is connected to the original: it must not vote.
  */
 const votes: Directed = {

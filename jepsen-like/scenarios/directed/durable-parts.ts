@@ -13,7 +13,7 @@ import type { Stage } from "./stage.js";
 
 export const jobs = "jobs";
 
-/** A cluster with one shard and so many replicas of it. */
+/** A cluster with one shard and the given replication factor. */
 export function knobsWith(copies: number) {
   return { shards: 1, settings: { ...settingsForLease(1000), copies } };
 }
@@ -46,7 +46,7 @@ export function isStored({ answer }: Asking): boolean {
   return answerText(answer) === "STORED";
 }
 
-/** Repeats a request until it has a reply. */
+/** Retries a request until it gets a reply. */
 export function insist(stage: Stage, request: DataRequest) {
   for (const until = stage.now + 15_000; ; stage.runFor(50)) {
     const answer = call(stage, runningNode(stage), request);

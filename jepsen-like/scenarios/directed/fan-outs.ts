@@ -58,7 +58,7 @@ const lateAnswers: Directed = {
     const leader = stage.leader();
     const [successor] = stage.others(leader);
     stage.assume(successor !== undefined, "there is another node");
-    // The node that is asked serves no shard itself: its own success would hide the other failures.
+    // The coordinating node serves no shard itself: its own success would hide the other failures.
     for (const { id, primary } of stage.cluster.control.newest.shards) {
       if (successor === undefined || primary?.node !== leader.id) continue;
       stage.handOver(id, successor);

@@ -19,7 +19,7 @@ import {
 } from "./parts.js";
 import type { Stage } from "./stage.js";
 
-/** From now on the primary learns nothing of new commits; the others do. */
+/** Stops new commits from reaching the primary, but not the other nodes. */
 function keepFromLearning(stage: Stage, { leader, primary }: Cast) {
   return stage.hold({ from: leader, to: primary, kind: "raft" });
 }
@@ -104,7 +104,7 @@ const notHeard: Directed = {
       to: primary,
       lease: ({ kind }) => kind === "confirmation",
     });
-    // A primary that continued by itself would answer these at the epoch that it released.
+    // A primary that resumed on its own would serve these in the epoch that it released.
     for (let asked = 0; asked < 30; asked++) {
       stage.runFor(25);
       const request = setRequest(stage.keyIn(cast.shard), `late ${asked}`);
@@ -185,7 +185,7 @@ const twice: Directed = {
     });
     // If it learned of the shrink and the abort at once, it never released.
     if (released.seen === 0) return;
-    // The leader still believes the last heartbeat that it received.
+    // The leader still relies on the last heartbeat that it received.
     const silence = stage.hold({ from: primary, lease: ({ kind }) => kind === "heartbeat" });
     const unaware = stage.hold({ from: stage.leader(), to: primary, kind: "raft" });
     stage.handOver(shard, target);
@@ -210,7 +210,7 @@ const whileWaiting: Directed = {
     const next = stage.primary(shard);
     const target = backups.find((node) => node !== next && isInSync(stage, shard, node));
     stage.assume(target !== undefined, "a third copy is in sync");
-    // Other changes of the shard may come in between: a conflicting request is repeated.
+    // Retry on conflicts with concurrent changes to the shard.
     for (let attempt = 0; attempt < 10 && stage.primary(shard) === next; attempt++) {
       const isInProgress = stage.shard(shard).pendingOp !== undefined;
       if (target !== undefined && !isInProgress) stage.handOver(shard, target);

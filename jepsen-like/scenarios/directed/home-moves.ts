@@ -8,7 +8,7 @@ import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";
 import type { Stage } from "./stage.js";
 
-/** Two regions with two nodes each. Three of them vote, two of these at home. */
+/** Two regions with two nodes each. Three of them vote, two of these in the home region. */
 const twoRegions: NonNullable<Directed["knobs"]> = {
   nodes: 4,
   voters: 3,
@@ -27,7 +27,7 @@ function votersOf(stage: Stage): readonly string[] {
   return status?.membership.voters.map(({ id }) => id) ?? [];
 }
 
-/** Why the votes do not suit the current home. */
+/** Describes why the voter placement is wrong for the current home region, if it is. */
 function problem(stage: Stage): string | undefined {
   const { newest } = stage.cluster.control;
   const voters = votersOf(stage) as readonly NodeId[];

@@ -33,7 +33,7 @@ function fleet(stage: Stage, key: () => string, perSecond: number): readonly Sim
   return clients;
 }
 
-/** The key as its shard's primary treats it. */
+/** The key's hot key state on its primary. */
 function treated(stage: Stage, shard: number, key: string) {
   const list = stage.primary(shard).running?.driver.hotKeys.list ?? [];
   return list.find((one) => bytesEqual(one.key, utf8(key)));

@@ -74,7 +74,7 @@ const refilled: Directed = {
     settle(stage);
     const cast = castOfShard(stage, 0);
     const next = depose(stage, cast, () => beginPut(stage, cast.primary, "diverged", "lost"));
-    // Nobody repeats the request after its deadline.
+    // The request is not retried after its deadline.
     stage.runFor(3000);
     comeBack(stage, cast, next);
     stage.eventually("its return", () => isInSync(stage, 0, cast.primary));

@@ -8,7 +8,7 @@ import { castShard, isHeartbeat, servedByOther, untilReplaced } from "./lease-st
 import { isVote } from "./raft-steps.js";
 import type { Stage } from "./stage.js";
 
-/** A deposed leader gets old answers to old rounds: it believes it leads, but grants nothing. */
+/** A deposed leader gets delayed responses to old rounds. It must not grant leases. */
 function deposed(stage: Stage): void {
   const [n1, n2, n3] = [stage.node(1), stage.node(2), stage.node(3)];
   const { id: shard } = stage.shardWhere(({ primary }) => primary?.node === n1.id);
@@ -29,8 +29,8 @@ function deposed(stage: Stage): void {
 }
 
 /**
- * The same, but one of four others is on the leader's side. The two are no majority: its heartbeats
- * prove nothing, and it gets no lease.
+ * As above, but one of four followers stays with the leader. They have no quorum, so the follower
+ * must get no lease.
  */
 function deposedWithFollower(stage: Stage): void {
   const [n1, n2, n3] = [stage.node(1), stage.node(2), stage.node(3)];
@@ -88,8 +88,8 @@ function silentPrimary(stage: Stage): void {
 }
 
 /**
- * A node receives nothing but the leader's identity, while others receive its messages: its shards
- * are failed over, and it stays out.
+ * A node can send, but receives only the leader's identity. Its shards fail over, and it stays
+ * fenced.
  */
 function deafPrimary(stage: Stage): void {
   const primary = stage.node(4);
@@ -110,7 +110,10 @@ function deafPrimary(stage: Stage): void {
   for (const rule of mute) rule.discard();
 }
 
-/** One node does not receive the leader's messages, the majority does: the leader must stay. */
+/**
+ * One node misses the leader's messages while the majority receives them. The leader must not
+ * change.
+ */
 function stableLeader(stage: Stage): void {
   const [n1, , n3] = [stage.node(1), stage.node(2), stage.node(3)];
   const { term } = stage.running(n1).driver.raftStatus();

@@ -23,9 +23,9 @@ function failoverIn(message: RaftMessage): number {
 type Cast = { readonly shard: ShardId; readonly primary: SimNode; readonly next: SimNode };
 
 /**
- * The leader fails over the shard of a silent primary to its backup, and dies. `next` has that
- * entry, but does not know that it is committed. The old primary can talk to `next`, but gets no
- * entries.
+ * The leader fails over the shard of an unresponsive primary to its backup, and dies. `next` has
+ * that entry, but does not know that it is committed. The old primary can talk to `next`, but gets
+ * no entries.
  */
 function failoverUnknownToNext(stage: Stage): Cast {
   const leader = stage.leader();
@@ -57,7 +57,7 @@ function failoverUnknownToNext(stage: Stage): Cast {
   return { shard, primary, next };
 }
 
-/** Until its first entry is committed it does not know the commit index. */
+/** A new leader does not know the commit index until its first entry is committed. */
 function firstEntry(stage: Stage): void {
   const { shard, primary, next } = failoverUnknownToNext(stage);
   const first = stage.drop({ from: next, raft: hasEntries });

@@ -34,7 +34,7 @@ function cutFromLeader(stage: Stage): void {
   stage.assume(reads.length > 0, "reads at the old primary");
 }
 
-/** A write waits for its replicas; when they have it, the lease is over. */
+/** The lease expires while a write waits for its replicas. */
 function heldReply(stage: Stage): void {
   const { shard, primary } = castShard(stage);
   const key = stage.keyIn(shard);
@@ -79,8 +79,8 @@ function lateConfirmation(stage: Stage): void {
 }
 
 /**
- * It is confirmed again, but its map does not show yet that another node has its shard. The
- * confirmation comes from a new leader: the one that fenced it waits until it knows.
+ * A deposed primary gets a new lease before its map shows its successor. The lease comes from a new
+ * leader, because the one that fenced it would wait for its map.
  */
 function oldMap(stage: Stage): void {
   const leader = stage.leader();
@@ -120,8 +120,8 @@ function givesUp(stage: Stage): void {
 }
 
 /**
- * It gave up and was confirmed again, since no other replica could follow. Now one can, and its
- * last message still says that it gave up.
+ * A primary relinquishes its lease and regains it, because no replica could take over. Later one
+ * can, while the primary's last message still reports the relinquished lease.
  */
 function gaveUpBefore(stage: Stage): void {
   const { shard, primary, backup } = castLone(stage);

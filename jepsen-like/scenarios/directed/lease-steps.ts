@@ -13,7 +13,7 @@ export function isHeartbeat({ kind }: LeaseMessage): boolean {
   return kind === "heartbeat";
 }
 
-/** A shard whose primary does not lead the control plane, and that primary. */
+/** A shard whose primary is not the Raft leader, and that primary. */
 export function castShard(stage: Stage): {
   readonly shard: Shard["id"];
   readonly primary: SimNode;
@@ -31,8 +31,8 @@ export function untilGranted(stage: Stage, node: SimNode): void {
 }
 
 /**
- * A copy of the node's machine takes its place, while the first process lives and holds its lease.
- * One with an empty disk would not do: it may register only when that lease is over (ADR 23).
+ * Replaces the node with a clone while the original still holds its lease. A node with an empty
+ * disk could not register until that lease expired (ADR 23).
  */
 export function displace(stage: Stage, node: SimNode): void {
   stage.assume(node.replace("copied"), "the machine is copied");
@@ -43,7 +43,7 @@ export function servedByOther(stage: Stage, shard: Shard["id"], but: SimNode): b
   return stage.others(but).some((node) => stage.serves(node, shard));
 }
 
-/** Waits until the newest map names another primary than this one. */
+/** Waits until the latest map has a different primary. */
 export function untilReplaced(stage: Stage, shard: Shard["id"], old: SimNode): SimNode {
   const isNew = (): boolean => {
     const primary = stage.shard(shard).primary;

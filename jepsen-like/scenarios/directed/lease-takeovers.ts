@@ -29,8 +29,8 @@ function replaced(stage: Stage): void {
 }
 
 /**
- * The same with a copy of the whole machine: its data directory proves nothing about the first one,
- * which is cut off from the leader only.
+ * As above, with a cloned machine. Its data directory does not prove that the original is dead;
+ * that is partitioned only from the leader.
  */
 function copied(stage: Stage): void {
   const { shard, primary } = castShard(stage);

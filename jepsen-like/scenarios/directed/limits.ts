@@ -18,8 +18,8 @@ import type { Stage } from "./stage.js";
 const probeEveryMs = 10;
 
 /**
- * A primary is cut off from the leader but not from clients, which ask it all the time. It answers
- * while its lease lasts, and never afterwards at its epoch, whichever node serves by then.
+ * A primary is partitioned from the leader while clients keep sending requests. It must stop
+ * serving its epoch when its lease expires.
  */
 function splitBrain(stage: Stage): void {
   const { shard, primary, leader } = castOf(stage);
@@ -36,7 +36,7 @@ function splitBrain(stage: Stage): void {
     const probe = stage.begin({ key, action: { f: "get" }, at: [primary] });
     probes.push(probe.operation.client);
     stage.runFor(probeEveryMs);
-    // Once another node serves, the first one's answers would be old.
+    // Once another node serves, the old primary's responses would be stale.
     if (stage.cluster.primaryOf(shard) === primary || written++ % 20 > 0) continue;
     const value = stage.value();
     stage.begin({ key, action: { f: "set", value }, at: stage.others(primary) });
@@ -152,7 +152,7 @@ function requireFound(
   stage.demand(answer === by, by, `unexplained, it is found by ${by}, not by ${answer}`);
 }
 
-/** The probe, and the scenarios that show limits. */
+/** The split-brain test and the data loss scenarios. */
 export const limitScenarios: readonly Directed[] = [
   { name: "split-brain", rule: "§4 a primary that is cut off", script: splitBrain },
   { name: "async-loss", rule: "§5 async", script: asyncLoss },

@@ -152,7 +152,7 @@ export class LinkStage {
     return end.kind === "reply" && end.reply.kind === "get" ? end.reply.status : undefined;
   }
 
-  /** Stores an item that no row has. It expires only if the namespace has a `ttl_max`. */
+  /** Stores an item without a database row. It expires only if the namespace has a `ttl_max`. */
   setOther(at: Region, key: string): void {
     const isSet = this.#await<boolean>("a set", (done) =>
       this.#announce(at, key, { by: "set" }, done),
@@ -184,7 +184,7 @@ export class LinkStage {
     for (let count = 0; count < 18; count++) this.deleteOther(this.region(0), long, name);
   }
 
-  /** Deletes a key that no row has. */
+  /** Deletes a key without a database row. */
   deleteOther(at: Region, key: string, name = namespace): void {
     const request = { kind: "delete", namespace: name, key: utf8(key) } as const;
     this.#await<Attempt>("a delete", (done) => this.#request(at, request, done));

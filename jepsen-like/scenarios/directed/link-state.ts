@@ -86,7 +86,7 @@ export const linkStateScenarios: readonly Directed[] = [
       links.changed(source, key, { by: "delete" });
       stage.runFor(1000);
       worker.destroy();
-      // Its last retry may still be on the way.
+      // Its last retry may still be in flight.
       stage.runFor(300);
       worker.isRejected = false;
       links.finish({ allowsGaps: false });

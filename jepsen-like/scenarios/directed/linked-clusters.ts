@@ -18,7 +18,7 @@ const anyNode = ({ world }: LinkStage, { stage }: Region) => world.random.pick(s
 const anyShard = ({ world }: LinkStage, { cluster }: Region) =>
   world.random.between(0, cluster.shardCount - 1);
 
-/** Each begins in a whole cluster of three nodes, so that it loses nothing. */
+/** Each begins in a healthy cluster of three nodes, so that it loses nothing. */
 const clusterFaults: Readonly<Record<string, Fault>> = {
   kill(links, region) {
     const node = anyNode(links, region);

@@ -57,7 +57,7 @@ export function fillRequest(
   };
 }
 
-/** Takes the lease of a key at a node. */
+/** Acquires a key's load lease through a node. */
 function lease(stage: Stage, at: SimNode, item: ItemName, leaseMs = 10_000): number {
   const answer = call(stage, at, loadRequest(item, { leaseMs }));
   const reply = answer.kind === "reply" && answer.reply.kind === "get" ? answer.reply : undefined;
@@ -81,7 +81,7 @@ function endTooLate(
   stage.demand(!isOld, "I23", "the value from before is served");
 }
 
-/** A load that `kill` overtakes, all at one primary. */
+/** A load that races with `kill`, without a change of primary. */
 function overtakenBy(
   name: string,
   what: string,

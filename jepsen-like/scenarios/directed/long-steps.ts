@@ -77,7 +77,7 @@ const contended: Directed = {
     const { shard, primary } = castOf(stage);
     const [key, other] = pairIn(stage, shard);
     const [proxy = primary] = stage.others(primary);
-    // Longer than a forward usually may take.
+    // Longer than the usual forwarding timeout.
     primary.longStepMs = 1500;
     const long = start(stage, proxy, [longIncrement(key)]);
     stage.runFor(200);

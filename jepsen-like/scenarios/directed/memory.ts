@@ -44,7 +44,7 @@ const oneNodeShort: Directed = {
     stage.admin(stage.node(1), `namespace ${namespace}`, (admin, options, done) => {
       admin.createNamespace({ name: namespace, config }, options, done);
     });
-    // Wait until every primary runs it.
+    // Wait until every primary has applied the settings.
     stage.runFor(stage.settings.leaseMs);
     fill(stage);
     const { copies } = stage.settings;
@@ -65,7 +65,7 @@ const oneOldNodeShort: Directed = {
   knobs: { ...oneNodeShort.knobs, release: firstRelease },
 };
 
-/** The coldest items of a node belong to a shard that it hands over, and then follows. */
+/** The coldest items of a node belong to a shard that it hands over, and then backs up. */
 const evictionInHandOver: Directed = {
   name: "eviction-in-hand-over",
   rule: "§C2 a write evicts only items of shards that may log a record",

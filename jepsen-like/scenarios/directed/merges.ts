@@ -101,7 +101,7 @@ function versionOf(stage: Stage, request: DataRequest, at = stage.leader()): Seq
   return sequence(reply !== undefined && "version" in reply ? reply.version : 0);
 }
 
-/** Gives a shard more epochs than the others have. */
+/** Hands a shard over repeatedly, so that its epoch is ahead of the others. */
 function handAround(stage: Stage, shard: number, times: number): void {
   for (let turn = 0; turn < times; turn++) {
     handTo(stage, shard, castOfShard(stage, shard).backups[0]);
@@ -184,7 +184,7 @@ const clocks: Directed = {
     const at = stage.others(node)[0] ?? node;
     if (stage.primary(0) === node) stage.move(0, at);
     stage.runFor(periodMs);
-    // It begins empty on another node, with a new clock.
+    // The shard restarts empty on another node, with a new clock.
     stage.kill(node);
     stage.eventually("a cold start", () => stage.others(node).some((one) => stage.serves(one, 1)));
     node.boot();
@@ -326,7 +326,7 @@ const idReturns: Directed = {
     for (const id of parts) {
       const { invalidation, process } = stage.running(stage.primary(id));
       stage.until("a primary", () => stage.serves(stage.primary(id), id));
-      // A near cache that had never heard of the id may have values of its slots, too.
+      // A near cache that has never seen the id may have values of its slots, too.
       const position = { shard: shardId(id), epoch: epoch(0), sequence: sequence(0) };
       const [update] = process.observe(() => invalidation.polls.read([position]));
       stage.demand(update?.gap === true, "I23", `values of shard ${id} count on after a merge`);

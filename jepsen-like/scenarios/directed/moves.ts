@@ -155,7 +155,7 @@ const chunkIsLost: Directed = {
     const cast = begin(stage);
     const { shard, primary: from, target: to } = cast;
     const demandItems = writeItems(stage, cast);
-    // The rest of the walk arrives.
+    // The rest of the scan arrives.
     const replication = (message: ReplicationMessage): boolean =>
       message.kind === "chunk" && message.shard === shard && message.items.length > 0;
     const lost = stage.drop({ from, to, replication }, "strip");
@@ -345,7 +345,7 @@ const targetDrained: Directed = {
   },
 };
 
-/** Its shards were restored elsewhere while it was away; nobody asks for a rebalance. */
+/** Its shards were rebuilt elsewhere while it was down, and no rebalance is requested. */
 const returnedEmpty: Directed = {
   name: "move-to-returned-node",
   rule: "§7 a node that comes back empty gets its share again",

@@ -12,7 +12,7 @@ import { aboutShard, call, castOf, setRequest, settle, successor } from "./parts
 import { keyOf } from "./splits.js";
 import type { Stage } from "./stage.js";
 
-/** The maximum age of a near answer. */
+/** The maximum staleness of a near cache hit. */
 const stalenessMs = 1000;
 /** A client receives a new map within this time. */
 const mapMs = 300;
@@ -192,8 +192,7 @@ const silent: Directed = {
 const updateBeforeRequest: Directed = {
   name: "near-told-before-asked",
   rule: "I23 a near cache is asked whether it has forgotten only after it was told what",
-  // One replica: there are no others to wait for, and the change is answered in the turn that logs
-  // it.
+  // With one replica, a change is acknowledged in the same event loop turn that logs it.
   knobs: { shards: 1, settings: { ...settingsForLease(1000), copies: 1 } },
   script(stage) {
     const key = stage.keyIn(0);

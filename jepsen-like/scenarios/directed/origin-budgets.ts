@@ -68,7 +68,7 @@ class Crowd {
     }
   }
 
-  /** Waits for the ends of all calls, which are counted again. */
+  /** Waits for all calls to finish, and returns their outcome counts. */
   finish(): Readonly<Record<CallEnd, number>> {
     this.#stage.eventually("the end of all calls", () => this.open === 0);
     const ends = { ...this.ends };
@@ -150,7 +150,7 @@ function loadsDuring(name: string, ...changes: readonly Change[]): Directed {
   };
 }
 
-/** Each shard goes on to the next node, so two of these lead to a third one. */
+/** Each shard moves to the next node, so two handovers reach a third node. */
 const handOver: Change = (stage) => {
   const nodes = stage.others();
   changeAll(stage, ({ id }) => {

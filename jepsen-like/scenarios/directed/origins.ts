@@ -28,7 +28,7 @@ class Town {
     this.database = new SimDatabase(stage.cluster.scheduler);
   }
 
-  /** Lets writes of the namespace go through to the database. */
+  /** Enables write-through for the namespace. */
   writeThrough(): this {
     const stage = this.#stage;
     stage.until("version 2", () => stage.cluster.control.newest.clusterVersion >= 2);
@@ -52,7 +52,7 @@ class Town {
     return worker;
   }
 
-  /** One reader after the other asks for the key, and loads it if it is missing. */
+  /** Reads the key continuously, and loads it on a miss. */
   keepReading(key: string): void {
     const { scheduler, random, nodes } = this.#stage.cluster;
     const turn = ++this.#reading;
@@ -128,7 +128,7 @@ class Town {
 /** What happens to the worker that writes. */
 type Fate = "answers" | "dies before the commit" | "dies after the commit";
 
-/** A node's listener for writes that go through it into the database. */
+/** A node's listener for write-through requests. */
 class WriteListener {
   readonly #stage: Stage;
   readonly #node: SimNode;
@@ -136,7 +136,7 @@ class WriteListener {
   /** Disconnects its worker. */
   readonly close: () => void;
 
-  /** @param lateMs how long each commit waits until readers see it, and its writer is answered */
+  /** @param lateMs the delay until each commit is visible and acknowledged */
   constructor(
     stage: Stage,
     database: SimDatabase,
@@ -198,7 +198,7 @@ const overtakenWrite: Directed = {
     const listener = new WriteListener(stage, town.database, backups[0], { lateMs: 6000 });
     const written = listener.begin(setRequest(key, "new", { namespace }));
     stage.runFor(100);
-    // The lease ends with its primary, and a reader loads the row from before.
+    // The lease ends with its primary, and a reader loads the old row.
     stage.kill(primary);
     successor(stage, shard, primary);
     town.keep(key);
@@ -387,7 +387,7 @@ function restored(name: string, rule: string, asNew: boolean): Directed {
       town.keep("row");
       worker.disconnect();
       town.database.restore(backup, asNew);
-      // Another process has no memory. It must know by the name of the slot.
+      // A new process has no state, so it must detect the change from the slot's name.
       const next = asNew ? town.worker() : worker;
       if (!asNew) next.connect();
       town.judge(town.follow(next), ["row"]);
@@ -429,7 +429,7 @@ function replaced(name: string, rule: string, isFollowed: boolean): Directed {
       if (isFollowed) for (const id of nodes.keys()) door.setCut(id, true);
       else worker.disconnect();
       town.database.replaceTable(new Map([["row", "new"]]));
-      // Until the cache learns of it, the worker has not finished, although the log has no more.
+      // The worker has reached the end of the log, but is not done until the cache is invalidated.
       if (isFollowed) stage.runFor(100);
       for (const id of nodes.keys()) door.setCut(id, false);
       town.judge(isFollowed ? worker : town.follow(town.worker()), ["row"]);

@@ -54,7 +54,7 @@ const partial: Directed = {
       stopAll(stage);
       const damaged = stage.others().slice(0, cut);
       for (const { disk } of damaged) disk.damageCheckpoint("last items");
-      // With two, one of them leads before the whole replica is back.
+      // With two nodes, one becomes primary before the complete replica is back.
       start(stage, stage.others().slice(0, 2));
       stage.cluster.bootAll();
       stage.eventually("a whole cluster", () => stage.isWhole());

@@ -24,7 +24,7 @@ export function castOf(stage: Stage): Cast {
   return castOfShard(stage, stage.shardOffLeader().id);
 }
 
-/** The nodes around a shard of which the leader has no replica. */
+/** The nodes of a shard that has no replica on the Raft leader. */
 export function castWithoutLeader(stage: Stage): Cast {
   const leader = stage.leader();
   const { id } = stage.shardWhere(({ primary, backups }) =>
@@ -56,7 +56,7 @@ export function isInSync(stage: Stage, shard: number, node: SimNode): boolean {
   return member !== undefined && hasMember(stage.shard(shard).inSync, member);
 }
 
-/** Whether the condition becomes true within a while; either result is fine. */
+/** Waits briefly for a condition, and returns whether it became true. */
 export function comes(stage: Stage, holds: () => boolean, withinMs: number): boolean {
   const end = stage.now + withinMs;
   while (!holds()) {
@@ -66,7 +66,7 @@ export function comes(stage: Stage, holds: () => boolean, withinMs: number): boo
   return true;
 }
 
-/** Waits until another node than `from` serves the shard; returns that node. */
+/** Waits until a node other than `from` serves the shard; returns that node. */
 export function successor(stage: Stage, shard: number, from: SimNode): SimNode {
   stage.eventually(`a successor of ${from.id}`, () => {
     const next = stage.cluster.primaryOf(shard);
@@ -81,7 +81,7 @@ export function handTo(stage: Stage, shard: number, node: SimNode): void {
   stage.eventually("a hand-over", () => stage.serves(node, shard));
 }
 
-/** Ends the node's process; the next one catches up from nothing. */
+/** Restarts the node, which then needs a full sync. */
 export function restart(stage: Stage, shard: number, node: SimNode): void {
   stage.kill(node);
   stage.runFor(50);
@@ -102,7 +102,7 @@ export function depose(stage: Stage, { shard, primary }: Cast, act: () => void):
   return successor(stage, shard, primary);
 }
 
-/** Waits until the deposed primary is back and has the present one's records. */
+/** Waits until the deposed primary has rejoined and caught up. */
 export function comeBack(stage: Stage, { shard, primary }: Cast, next: SimNode): void {
   stage.mend([primary], stage.others(primary));
   const last = (node: SimNode) => node.running?.driver.shard(shard as never)?.replica.last();
@@ -127,7 +127,7 @@ export function aboutShard(
 /** A bare request, and its response. */
 export type Asking = { answer: Attempt | undefined };
 
-/** Sends a bare request that is not in the history. */
+/** Sends a request that is not recorded in the history. */
 export function send(stage: Stage, to: SimNode, request: Question, timeoutMs = 2500): Asking {
   const asking: Asking = { answer: undefined };
   stage.cluster.door.ask(to.id, request, timeoutMs, (attempt) => {
@@ -136,7 +136,7 @@ export function send(stage: Stage, to: SimNode, request: Question, timeoutMs = 2
   return asking;
 }
 
-/** Sends a bare request of one shard and waits for its end. */
+/** Sends an unrecorded request to one shard, and waits for its result. */
 export function call(stage: Stage, to: SimNode, request: DataRequest, epoch = 0): Attempt {
   const asking = send(stage, to, { kind: "data", request, epoch });
   stage.until("an answer", () => asking.answer !== undefined);
@@ -150,7 +150,6 @@ export function answerText(attempt: Attempt | undefined): string {
   return "status" in attempt.reply ? attempt.reply.status : attempt.reply.kind;
 }
 
-/** A set as a client sends it. */
 export function setRequest(
   key: string,
   value: string,
@@ -173,7 +172,6 @@ export function setRequest(
   };
 }
 
-/** A read as a client sends it. */
 export function getRequest(
   key: string,
   readMode: "linearizable" | "any" = "linearizable",

@@ -35,7 +35,8 @@ const chosen: Directed = {
     const [node] = stage.others(stage.leader());
     if (node === undefined) return;
     stage.until("version 3", () => stage.cluster.control.newest.clusterVersion >= 3);
-    // If it led more than its share already, those shards could go in place of the wanted ones.
+    // With surplus primaries already on it, the balancer could move those instead of the chosen
+    // ones.
     const isCaughtUp = () => stage.others().every((one) => ledBy(stage, one) === 1);
     stage.until("each node leads one shard", () => isCaughtUp() && stage.isWhole());
     const others = stage.cluster.control.newest.shards.filter(

@@ -56,7 +56,7 @@ function staleAppend(stage: Stage): void {
   stale.stop();
   stage.cut([n1], [n3]);
   stage.drop({ from: n3, raft: isVote });
-  // n3 takes the next leader's first entry, but does not learn that it is committed.
+  // n3 appends the next leader's first entry, but does not learn that it is committed.
   const begins = logEnd(stage, n3);
   stage.until("n3 has an entry of n2", () => logEnd(stage, n3) > begins);
   stage.until("it is committed at n2", () => committed(stage, n2) > begins);
@@ -82,7 +82,7 @@ function learnersDoNotCount(stage: Stage): void {
   stage.runFor(200);
 }
 
-/** n3's empty replacement takes an entry; then n3 comes back with its old disk. */
+/** n3's empty replacement appends an entry; then n3 comes back with its old disk. */
 function emptyAcks(stage: Stage): void {
   const [n1, n2, n3] = [stage.node(1), stage.node(2), stage.node(3)];
   n3.replace();

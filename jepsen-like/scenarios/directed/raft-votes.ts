@@ -22,7 +22,9 @@ function slowVoter(stage: Stage): void {
   slow.disk.slow(0);
 }
 
-/** The same, and the quick one asks first: it wins as soon as the slow one's vote is written. */
+/**
+ * As above, but the fast node campaigns first. It wins once the slow node has persisted its vote.
+ */
 function slowVoterIsAsked(stage: Stage): void {
   const leader = stage.leader();
   const [slow, quick] = stage.others(leader) as [SimNode, SimNode];
@@ -77,7 +79,7 @@ function voteIsDurable(stage: Stage): void {
   stage.runFor(50);
 }
 
-/** Both ask n1. */
+/** Both candidates request n1's vote. */
 function oneVoteATerm(stage: Stage): void {
   const real = rivals(stage);
   stage.resume(stage.node(2));

@@ -17,7 +17,7 @@ function loseCluster(stage: Stage, from: SimNode, lost: readonly SimNode[]): voi
   stage.cluster.recover(from);
 }
 
-/** Cuts a voter off until there is another leader that it does not know. */
+/** Partitions a voter until a new leader is elected without it. */
 function leaveBehind(stage: Stage, behind: SimNode): void {
   stage.cut([behind], stage.others(behind));
   stage.until("another leader", () => ![undefined, behind].includes(stage.cluster.leader()));

@@ -25,7 +25,7 @@ import {
 } from "./parts.js";
 import type { Stage } from "./stage.js";
 
-/** Two nodes in Europe, where home is, two in America, one in Asia. */
+/** Two nodes in Europe (the home region), two in America and one in Asia. */
 export function threeRegions(
   settings: RegionKnobs["settings"] = {},
   witness = "",
@@ -44,7 +44,7 @@ export function threeRegions(
   };
 }
 
-/** The nodes at home, and all others. */
+/** The nodes in the home region, and all others. */
 function sides(stage: Stage): { home: SimNode[]; abroad: SimNode[] } {
   const home = stage.region("eu");
   return { home, abroad: stage.others(...home) };
@@ -127,7 +127,7 @@ const goesOn: Directed = {
   script(stage) {
     stage.until("version 3", () => stage.cluster.control.newest.clusterVersion >= 3);
     const key = stage.keyIn(0);
-    // Asia helps to decide, and cannot take a replica.
+    // Asia votes, but cannot host a replica.
     for (const to of stage.region("ap")) stage.drop({ to, kind: "replication" });
     for (const node of stage.region("us")) stage.kill(node);
     const write = () => answerText(call(stage, stage.primary(0), setRequest(key, stage.value())));
@@ -286,7 +286,7 @@ const namedWithoutHome: Directed = {
   },
 };
 
-/** Reads of every kind that replicas may answer. They name no mode. */
+/** Every kind of read that replicas may serve, without an explicit read mode. */
 function readsOf(key: string): readonly DataRequest[] {
   const [namespace, name] = ["strict", utf8(key)];
   const page = { cursor: 0, prefix: name, pattern: utf8(""), looks: 1000, headBytes: 0 };
@@ -412,7 +412,7 @@ const deadHome: Directed = {
   },
 };
 
-/** The nodes of a region with two followers of a shard, and what all its nodes have of it. */
+/** The nodes of a region with two read replicas of a shard, and each node's data for it. */
 function followersIn(stage: Stage, region: string, shard: number) {
   const nodes = stage.region(region);
   const ids = nodes.map(({ id }) => id);
@@ -458,7 +458,7 @@ const relayLost: Directed = {
     }
     stage.ask({ key, action: { f: "delete" }, at: [stage.primary(0)] });
     const deletedAt = stage.now;
-    // Meanwhile no replica may pass as newer than it is.
+    // Meanwhile no replica may report itself as fresher than it is.
     const bounded = { ...getRequest(key), readMode: "bounded", maxStalenessMs: 300 } as DataRequest;
     while (stage.now - deletedAt < 1500) {
       stage.runFor(100);
@@ -535,7 +535,7 @@ const heardByOthers: Directed = {
   script(stage) {
     const key = stage.keyIn(0);
     const { value } = cutLeaderFromHome(stage, key);
-    // Nobody else can lead meanwhile.
+    // Prevent elections meanwhile.
     stage.drop({ raft: ({ kind }) => kind === "timeoutNow" });
     stage.runFor(25_000);
     stage.mend(stage.region("eu"), stage.region("us"));

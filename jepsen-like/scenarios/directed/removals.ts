@@ -11,7 +11,7 @@ const retryMs = 300;
 const askedMax = 100;
 const forgottenMs = 3000;
 
-/** Drains and removes a node; repeats refused requests until it leads nothing. */
+/** Drains and removes a node, retrying until it has no primaries. */
 export function remove(stage: Stage, node: SimNode): void {
   const record = () => stage.cluster.control.newest.nodes.get(node.id);
   stage.drain(node);
@@ -32,7 +32,7 @@ export function comeBack(stage: Stage, node: SimNode): void {
   stage.eventually(`${node.id} among the members`, () => record()?.state === "ACTIVE");
 }
 
-/** A first voter leaves, and its successor has its name but another store. */
+/** An initial voter is removed, and rejoins with the same id but a new store. */
 const returns: Directed = {
   name: "removed-node-returns",
   rule: "§3 a node that was removed comes back with an empty disk",

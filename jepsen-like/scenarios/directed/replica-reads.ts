@@ -45,7 +45,7 @@ function roleOf(attempt: Attempt): string | undefined {
   return reply?.kind === "get" ? reply.servedBy.role : undefined;
 }
 
-/** Reads at a replica until it answers by itself. */
+/** Reads at a replica until it serves the read locally. */
 function untilItAnswers(stage: Stage, replica: SimNode, key: string): void {
   for (let tries = 0; tries < 20; tries++) {
     if (roleOf(call(stage, replica, boundedGet(key))) === "backup") return;
@@ -195,7 +195,7 @@ const deposed: Directed = {
   },
 };
 
-/** Writes at the primary alone; returns the sequence that the writer's session has seen. */
+/** Writes only to the primary, and returns the sequence that the writer's session has seen. */
 function writeAlone(stage: Stage, primary: SimNode, key: string, value: string): Sequence {
   const attempt = call(stage, primary, setRequest(key, value, { writeConcern: "async" }));
   const reply = attempt.kind === "reply" ? attempt.reply : undefined;

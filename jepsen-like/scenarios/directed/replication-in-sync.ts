@@ -54,7 +54,7 @@ function comeBack(stage: Stage, shard: number, primary: SimNode, backup: SimNode
   const frames = stage.hold({ from: primary, to: backup, replication: recordsOf(shard) });
   rule.discard();
   stage.until("a frame of records", () => frames.held.length > 0);
-  // By now the primary no longer counts on the replica, which makes no progress.
+  // By now the primary no longer waits for the replica, which makes no progress.
   stage.runFor(60);
   stage.set(stage.keyIn(shard, "second"), { at: [primary] });
   return frames;
@@ -127,7 +127,7 @@ const restarted: Directed = {
   },
 };
 
-/** It learns only who leads; its own messages arrive, so its proposals are committed. */
+/** The primary receives only the leader's identity. It can still send, so its proposals commit. */
 const deaf: Directed = {
   name: "replication-deaf-shrink",
   rule: "§5 only a primary that is confirmed itself goes on without a copy",

@@ -137,7 +137,7 @@ const horizon: Directed = {
   },
 };
 
-/** A key was written everywhere, then once more on the longer replica only; the shorter leads. */
+/** A key is replicated, then overwritten on one replica only. The lagging replica is promoted. */
 function diverged(stage: Stage) {
   const cast = castWithoutLeader(stage);
   const { shard, primary } = cast;

@@ -7,7 +7,7 @@ import type { Directed } from "./directed.js";
 import { aboutShard, castOf, recordsOf, setRequest } from "./parts.js";
 import type { Asked, Stage } from "./stage.js";
 
-/** Every node leads two of them. */
+/** Every node is primary for two shards. */
 const knobs = { shards: 6 };
 
 type Pair = {
@@ -97,7 +97,7 @@ const exception: Directed = {
     beginSet(stage, pair, shard);
     stage.until("a lost frame", () => lost.seen > 0);
     lost.stop();
-    // Both sets are of one turn, so they share a frame. The first follows the gap.
+    // Both sets happen in one event loop turn, so they share a frame. The first follows the gap.
     const shared = stage.hold({ from, to, replication: recordsOf(shard) });
     const { process, driver, clock } = stage.running(from);
     process.run("client", () => {

@@ -12,7 +12,7 @@ import type { Stage } from "./stage.js";
 import { pairIn, run, step } from "./steps.js";
 import type { Rule } from "./wire.js";
 
-/** The ways in which a node forwards a step. */
+/** The ways in which a node forwards an atomic operation. */
 const paths = ["batched", "blocking", "queued"] as const;
 const jobCount = 3;
 /** Its nodes do not report lost replies. */
@@ -68,7 +68,7 @@ const slow: Directed = {
   name: "forward-slow",
   rule: "§C1 a slow call or reply is no reason to resend",
   script(stage) {
-    // The leader first balances the primaries, and a new epoch is a reason.
+    // Wait for the initial primary balancing, because a new epoch would cause a resend.
     stage.runFor(15_000);
     for (const path of paths) {
       for (const kind of ["call", "answer"] as const) {

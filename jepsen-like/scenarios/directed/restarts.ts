@@ -5,7 +5,7 @@ import type { Directed } from "./directed.js";
 import { castShard, displace, moveTo, untilGranted, untilReplaced } from "./lease-steps.js";
 import type { Stage } from "./stage.js";
 
-/** All processes end at the same time, as when somebody stops the whole cluster. */
+/** Stops all nodes at once, as in a cluster shutdown. */
 export function stopAll(stage: Stage): void {
   for (const node of stage.others()) node.close();
   stage.until("the end of all", () => stage.others().every(({ running }) => !running));
@@ -35,7 +35,7 @@ function isServed(stage: Stage, id: number): boolean {
   return stage.others().some((node) => stage.serves(node, id));
 }
 
-/** One node comes back: the others have gone on, and it needs only what it missed. */
+/** One node restarts while the others keep serving. It needs only the writes that it missed. */
 const oneNode: Directed = {
   name: "restart-of-one",
   rule: "§12 a copy that comes back is fed what it missed, not everything anew",
@@ -210,7 +210,7 @@ const lateRegistration: Directed = {
     const late = stage.hold({ from: node, kind: "call" });
     node.boot();
     stage.until("a registration", () => late.held.length > 0);
-    // Its first call may be another one, or go to a node that does not lead.
+    // Its first call may be another one, or go to a node that is not the leader.
     stage.runFor(300);
     stage.kill(node);
     late.stop();
@@ -272,7 +272,6 @@ const stoppedWhileSealing: Directed = {
   },
 };
 
-/** Scripts of restarts. */
 export const restartScenarios: readonly Directed[] = [
   wholeCluster,
   oneNode,

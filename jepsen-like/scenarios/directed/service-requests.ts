@@ -173,7 +173,7 @@ const lateAdd: Directed = {
 const expiredSession: Directed = {
   name: "service-expired-session",
   rule: "§5 a request of an expired session is refused, never applied",
-  // Only one node ticks: a session must be silent for long before it expires.
+  // Only one node ticks: a session must be idle for a long time before it expires.
   knobs: { nodes: 1, voters: 1, shards: 1, settings: { ...settingsForLease(1000), copies: 1 } },
   script(stage) {
     const primary = stage.primary(0);

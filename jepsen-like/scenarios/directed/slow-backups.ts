@@ -25,7 +25,10 @@ function writeOnce(stage: Stage, to: SimNode, writeConcern: "async" | "insync" =
   return send(stage, to, { kind: "data", request, epoch: 0 }, timeoutMs);
 }
 
-/** Narrows the primary's replication to one value per step. The result writes at a fixed rate. */
+/**
+ * Throttles the primary's replication to one value per step. The returned function writes at a
+ * fixed rate.
+ */
 function flood<Write>(
   stage: Stage,
   write: (stage: Stage, to: SimNode) => Write,

@@ -31,7 +31,7 @@ export class NotReached extends Error {
   override readonly name = "NotReached";
 }
 
-/** An operation for a client; by default in namespace `strict` and through any node. */
+/** A client operation. It defaults to the namespace `strict` and any node. */
 export type Ask = Pick<Intent, "key" | "action"> &
   Partial<Intent> & {
     /** Ask these nodes in order; retries go to the next one. */
@@ -46,7 +46,7 @@ export type Asked = {
 
 const limitMs = 20_000;
 const healMsMax = 25_000;
-/** Regions wait for each other longer before anything moves. */
+/** Multi-region clusters have longer timeouts, so they take longer to recover. */
 const regionsHealMsMax = 60_000;
 
 /** A cluster, and everything that a script can do with it. */
@@ -140,7 +140,7 @@ export class Stage {
     return required("such a shard", this.cluster.control.newest.shards.find(fits));
   }
 
-  /** A shard whose primary does not lead the control plane. */
+  /** A shard whose primary is not the Raft leader. */
   shardOffLeader(): Shard {
     const { id } = this.leader();
     return this.shardWhere((shard) => shard.primary !== undefined && shard.primary.node !== id);
@@ -155,7 +155,7 @@ export class Stage {
     return [...this.cluster.nodes.values()].filter((node) => !but.includes(node));
   }
 
-  /** Whether a node would answer for a shard as primary now. */
+  /** Whether a node would serve a shard as primary now. */
   serves(node: SimNode, shard: number): boolean {
     const { running } = node;
     return (
@@ -393,7 +393,7 @@ export class Stage {
     }
   }
 
-  /** Stops a node's process between two pieces of work. */
+  /** Pauses a node's process between two tasks. */
   pause(node: SimNode): void {
     const { process } = this.running(node);
     process.pause();

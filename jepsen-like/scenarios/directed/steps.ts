@@ -35,7 +35,7 @@ export function step(commands: string, more: Partial<StepRequest> = {}): StepReq
   return redisRequest("strict", commands.split("; "), more);
 }
 
-/** Runs a step to its end; returns its replies, or the error's code. */
+/** Runs an atomic operation, and returns its replies or its error code. */
 export function run(
   stage: Stage,
   node: SimNode,

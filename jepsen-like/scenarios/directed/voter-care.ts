@@ -35,7 +35,7 @@ const grown: Directed = {
   },
 };
 
-/** A vote that an operator took away is not given again, whichever node leads. */
+/** A voter that an operator demoted is not promoted again, even by another leader. */
 const byHand: Directed = {
   name: "voters-chosen-by-operators-stay",
   rule: "§3 R11",

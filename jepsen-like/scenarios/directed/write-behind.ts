@@ -77,7 +77,7 @@ class Shop {
     this.#stage.demand(written?.ok === true, "I22", `the set of ${key} fails: ${why(written)}`);
   }
 
-  /** What a reader gets. */
+  /** The value that a client reads. */
   read(key: string): string | undefined {
     const request = { kind: "get", namespace, key: utf8(key), readMode: undefined } as const;
     for (let tries = 0; ; tries++) {
@@ -94,7 +94,7 @@ class Shop {
     return this.table.read(utf8(key));
   }
 
-  /** Waits until the table has everything. */
+  /** Waits until all writes are flushed to the table. */
   catchUp(): void {
     this.connect();
     this.#stage.eventually("a table with everything", () => {

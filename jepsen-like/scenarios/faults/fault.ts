@@ -18,7 +18,7 @@ export type FaultContext = {
 export type Struck = {
   readonly whom: string;
   readonly undo: () => void;
-  /** How long it lasts if the plan does not decide that; true milliseconds. */
+  /** The duration in simulator milliseconds, unless the plan sets one. */
   readonly lastsMs?: number;
   /** How far it may move the time of shards, in either direction. */
   readonly shiftsTimeMs?: number;
@@ -30,7 +30,7 @@ export type Begun = Struck | undefined;
 /** Begins a fault. */
 export type Fault = (context: FaultContext) => Begun;
 
-/** For faults that end by themselves. */
+/** For faults that need no cleanup. */
 export const nothingToUndo = (): void => undefined;
 
 /** Some node, whether or not it runs. */

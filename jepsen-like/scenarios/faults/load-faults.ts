@@ -9,7 +9,7 @@ export function hotKey({ load, random }: FaultContext): Begun {
   return { whom, undo: end };
 }
 
-/** Most operations are large writes into namespaces with little room. */
+/** Most operations are large writes into namespaces with little free memory. */
 export function memoryPressure({ load }: FaultContext): Begun {
   return { whom: "small and full", undo: load.workload.press() };
 }

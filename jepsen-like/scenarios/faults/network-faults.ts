@@ -63,7 +63,7 @@ export function cutPair(
 /** How often the probe asks, in true milliseconds. */
 const probeEveryMs = 15;
 
-/** A primary is cut off from the leader but not from clients, which ask it all the time. */
+/** Partitions a primary from the leader while clients keep sending it requests. */
 export function splitBrainProbe(context: FaultContext): Begun {
   const { cluster, load, duration } = context;
   const primary = somePrimary(context);

@@ -42,37 +42,37 @@ export function killHalfOfPrimaries(context: FaultContext): Begun {
   return kill(context, targets);
 }
 
-/** Asks a process to hand over and end. */
+/** Starts a graceful shutdown. */
 export function terminate(_context: FaultContext, node: SimNode | undefined): Begun {
   if (node?.running === undefined) return undefined;
   node.terminate();
   return {
     whom: node.id,
     undo: () => {
-      // The world does not wait forever for a process to end.
+      // Kill a process that is still shutting down.
       if (node.leaving) node.kill();
       node.boot();
     },
   };
 }
 
-/** How long a stopped machine stays away, true milliseconds: a restart, or some work on it. */
+/** Downtimes in simulator milliseconds, from a quick restart to maintenance. */
 const awayMs = [500, 2500, 8000, 20_000];
 
-/** Stops processes as planned, shortly after one another. Each of them comes back. */
+/** Gracefully stops processes in quick succession, and restarts each one. */
 export function stopAndReturn(context: FaultContext, targets: readonly SimNode[]): Begun {
   const { cluster, random } = context;
   const stopped = targets.filter(({ running }) => running !== undefined);
   if (stopped.length === 0) return undefined;
   let isOver = false;
   for (const node of stopped) {
-    // Afterwards nobody would start it again.
+    // After the fault has ended, nothing would restart the node.
     cluster.scheduler.after(random.float() * 400, () => isOver || node.terminate());
   }
   const undo = (): void => {
     isOver = true;
     for (const node of stopped) {
-      // The world does not wait forever for a process to end.
+      // Kill a process that is still shutting down.
       if (node.leaving) node.kill();
       node.boot();
     }
@@ -80,14 +80,14 @@ export function stopAndReturn(context: FaultContext, targets: readonly SimNode[]
   return { whom: namesOf(stopped), lastsMs: random.pick(awayMs) + random.float() * 1000, undo };
 }
 
-/** A process stops as planned, its machine is wiped, and later the old disk is put back. */
+/** A process stops gracefully, its machine is wiped, and later the old disk is put back. */
 export function stopAndWipe(context: FaultContext, node: SimNode): Begun {
   const begun = stopAndReturn(context, [node]);
   if (begun === undefined) return undefined;
   const { cluster, random } = context;
   let isOver = false;
   cluster.scheduler.after(400 + random.float() * 4000, () => {
-    // Afterwards nobody would put the old disk back.
+    // After the fault has ended, nothing would restore the old disk.
     if (!isOver && node.startEmpty()) cluster.facts.emptyRestarts++;
   });
   const undo = (): void => {
@@ -112,7 +112,7 @@ export function stopCluster({ cluster, random }: FaultContext): Begun {
     whom: "all nodes",
     undo: () => {
       for (const { node, putBack } of older) {
-        // The world does not wait forever for a process to end.
+        // Kill a process that is still shutting down.
         node.kill();
         if (random.chance(0.1)) node.disk.damageCheckpoint();
         if (random.chance(0.1)) putBack();
@@ -167,7 +167,7 @@ export function rollingRestart(context: FaultContext): Begun {
   };
 }
 
-/** Stops a process between two pieces of work. */
+/** Pauses a process between two tasks. */
 export function pause(_context: FaultContext, node: SimNode | undefined): Begun {
   if (node?.running === undefined) return undefined;
   const { process } = node.running;
@@ -175,7 +175,7 @@ export function pause(_context: FaultContext, node: SimNode | undefined): Begun 
   return { whom: node.id, undo: () => process.resume() };
 }
 
-/** Stops a process for one to three seconds: a snapshot of its machine, or a slow disk. */
+/** Pauses a process for one to three seconds, as a VM snapshot or a slow disk would. */
 export function pauseForSeconds(context: FaultContext, node: SimNode | undefined): Begun {
   const begun = pause(context, node);
   return begun && { ...begun, lastsMs: context.random.between(1000, 3000) };
@@ -184,7 +184,7 @@ export function pauseForSeconds(context: FaultContext, node: SimNode | undefined
 /** Calls that wait behind a pause. */
 const queuedCalls = 6;
 
-/** Stops a primary for this many leases, with calls of clients queued behind the stop. */
+/** Pauses a primary for this many lease durations while client calls queue up. */
 export function pauseForLeases(
   context: FaultContext,
   node: SimNode | undefined,
@@ -200,7 +200,7 @@ export function pauseForLeases(
   return { ...begun, lastsMs };
 }
 
-/** Stops a process in the middle of its work, at one of the next readings of its clock. */
+/** Pauses a process in the middle of a task, at one of its next clock reads. */
 export function stall(
   { random, duration, cluster }: FaultContext,
   node: SimNode | undefined,
@@ -241,8 +241,8 @@ export function restartEmpty(context: FaultContext, node: SimNode | undefined): 
 }
 
 /**
- * Somebody copies a node's files, or its whole machine, and both processes live. A copied voter may
- * vote twice if the network is cut, too (ADR 23), so machines with a vote are not copied.
+ * Clones a node's files or its whole machine, and runs both processes. A cloned voter could vote
+ * twice during a partition (ADR 23), so voters' machines are not cloned.
  */
 export function startTwin({ random }: FaultContext, node: SimNode | undefined): Begun {
   const running = node?.running;
@@ -281,7 +281,7 @@ export function changeRelease({ cluster }: FaultContext, node: SimNode): Begun {
 export function jumpWall(context: FaultContext): Begun {
   const node = anyNode(context);
   const by = node.jumpWall(context.random.between(-20_000, 20_000));
-  // Only the wall clock tells a process how old the replicas are that the last one has left.
+  // A restarted process can determine the age of its checkpoints only from the wall clock.
   const isBetweenProcesses = node.leaving || node.running?.driver.member === undefined;
   const shiftsTimeMs = isBetweenProcesses ? Math.abs(by) : 0;
   return { whom: `${node.id} by ${by} ms`, undo: nothingToUndo, shiftsTimeMs };

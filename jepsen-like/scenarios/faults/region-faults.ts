@@ -104,7 +104,7 @@ export function returnApart(context: FaultContext): Begun {
   return begun && { ...begun, undo, lastsMs: context.random.pick([4000, 9000, 15_000]) };
 }
 
-/** An operator lets another region lead the control plane, as it also happens after restarts. */
+/** Transfers Raft leadership to another region, as can also happen after restarts. */
 export function leadFromRegion(context: FaultContext): Begun {
   const { cluster, random } = context;
   const leader = cluster.leader()?.running;

@@ -15,8 +15,8 @@ export function changeVoters(context: FaultContext): Begun {
   if (leader === undefined) return undefined;
   const { membership } = leader.driver.raftStatus();
   const voters = membership.voters.map(({ id }) => id);
-  // No vote may depend on a disk that is or will be gone: a spare one, or one that was just
-  // replaced while the leader still counts on it.
+  // A voter must not use a disk that is or will be gone: a spare, or one whose replacement the
+  // leader has not seen yet.
   const isKnown = ({ id, storeId }: SimNode): boolean =>
     membership.learners.every((one) => one.id !== id || one.storeId === storeId);
   const others = [...cluster.nodes.values()].filter(

@@ -13,7 +13,7 @@ export type Episode = {
   readonly from: number;
   readonly undoneAt: number;
   readonly wholeAt: number;
-  /** Shards that its victims led before, with their epochs then. */
+  /** The shards whose primaries were victims, with their epochs before the fault. */
   readonly hit: ReadonlyMap<number, number>;
 };
 
@@ -23,11 +23,11 @@ export type NemesisAvailability = {
   readonly episodes: number;
   /** The longest time without an ok in any shard during it, in milliseconds. */
   readonly longestGapMs: number;
-  /** From its beginning to the first ok of a later epoch, by affected shards. */
+  /** For each affected shard, the time from the fault to the first success in a later epoch. */
   readonly failovers: Quantiles | undefined;
 };
 
-/** Some durations in milliseconds. */
+/** Quantiles of durations, in milliseconds. */
 export type Quantiles = {
   readonly count: number;
   readonly p50: number;
@@ -38,15 +38,15 @@ export type Quantiles = {
 /** Availability over a run. */
 export type Availability = {
   readonly nemeses: readonly NemesisAvailability[];
-  /** For all nemeses that take primaries away without warning. */
+  /** For all nemeses that cause unplanned failovers. */
   readonly failovers: Quantiles | undefined;
-  /** The longest time without an ok of each shard, over the whole run. */
+  /** The longest time without a successful operation, by shard. */
   readonly longestGapMsByShard: Readonly<Record<string, number>>;
 };
 
 type Ok = { readonly at: number; readonly epoch: number };
 
-/** Nemeses in which shards are handed over by plan. */
+/** Nemeses that cause planned handovers. */
 const planned = /^(?:hand-over|terminate|rolling-restart)$/;
 
 /** Computes the availability of a run from its operations and nemeses. */
@@ -89,7 +89,7 @@ export function quantilesOf(times: readonly number[]): Quantiles | undefined {
   return { count: sorted.length, p50: at(0.5), p99: at(0.99), max: at(1) };
 }
 
-/** The ok answers of each shard, in the order of time. */
+/** Each shard's successful responses, in time order. */
 function oksByShard(operations: readonly Operation[]): Map<number, Ok[]> {
   const shards = new Map<number, Ok[]>();
   for (const { ending, answer, endedAt, linearizable } of operations) {
@@ -111,7 +111,7 @@ function failoverTimes(shards: ReadonlyMap<number, readonly Ok[]>, episode: Epis
   });
 }
 
-/** The longest time without an ok that touches the window; its ends count as oks. */
+/** The longest gap between successes that overlaps the window. Its bounds count as successes. */
 function longestGap(oks: readonly Ok[], from: number, to: number): number {
   let longest = 0;
   let before = from;

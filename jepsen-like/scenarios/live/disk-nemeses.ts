@@ -24,7 +24,7 @@ async function diskFull(
   node: LiveNode,
 ): Promise<Outcome> {
   bites();
-  // The node may end; it must not continue as if it had written.
+  // The node may exit; it must not continue as if it had written.
   node.mayEnd();
   if (!node.limitFiles(1)) {
     return { kind: "skipped", why: "this system cannot limit the files of a running process" };

@@ -46,7 +46,7 @@ const sessionIds = 3000;
 /** SDK clients, and the distance between their first identities. */
 const sessionClients = 2;
 const sessionIdsApart = 100;
-/** Milliseconds within which any key of a whole cluster can be read. */
+/** Milliseconds within which any key of a healthy cluster can be read. */
 const readMsMax = 30_000;
 /** Kinds of namespaces in which nothing expires or is evicted. */
 const persistentKinds = /^(?:register|counter|set|tagged)$/;
@@ -191,7 +191,7 @@ export class LiveRun {
     return new ShardProbe(shard, generation, () => `p:${++this.#values}`);
   }
 
-  /** Clients that ask one node only. */
+  /** Starts clients that contact only one node. */
   #probe(node: string, shards: readonly number[]): Probes {
     const address = this.#cluster.clientAddresses().get(node) ?? "";
     const ours = this.shards.filter(({ id }) => shards.includes(Number(id)));

@@ -33,8 +33,8 @@ export class PassingKeys implements Workload {
     const intent = this.#inner.next(random);
     if (intent.key === "" || usedOnce.test(intent.key)) return intent;
     const key = `${intent.key}~${this.#generation()}`;
-    // A version read under an earlier key means nothing here: shards count alike, so another value
-    // may have the same version.
+    // A version read under an earlier key means nothing here: shards number versions independently,
+    // so another value may have the same version.
     const isBlind = intent.action.f === "cas" && !this.#read.has(`${intent.namespace}/${key}`);
     return isBlind ? { ...intent, key, action: { f: "get" }, fromVersion: 0 } : { ...intent, key };
   }
@@ -77,7 +77,7 @@ export class ShardProbe implements Workload {
   }
 
   ended(): void {
-    // The history has everything.
+    // The history already records the result.
   }
 }
 

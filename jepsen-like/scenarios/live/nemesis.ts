@@ -11,7 +11,7 @@ export type NemesisContext = {
   readonly cluster: LiveCluster;
   readonly random: Random;
   readonly leaseMs: number;
-  /** Notes the moment at which it takes effect, to measure failovers. */
+  /** Records when the fault takes effect, to measure failover time. */
   readonly bites: () => void;
 };
 
@@ -30,7 +30,7 @@ export type Installed = {
   readonly kind: "installed";
   /** Nodes, links or shards, as text. */
   readonly whom: string;
-  /** Nodes whose shards must be served elsewhere as long as it lasts, or by them again. */
+  /** Nodes whose shards must fail over or resume during the fault. */
   readonly victims: readonly string[];
   /** A node without any link to the others, or to the leader alone: its lease must run out. */
   readonly cutOff?: {
@@ -56,7 +56,7 @@ export type Nemesis<Context = NemesisContext> = (context: Context) => Promise<Ou
 /** There was no victim. */
 export const nobody: Outcome = { kind: "indeterminate", why: "nobody to hit was known" };
 
-/** Some node that leads shards now, preferably one that does not lead the control plane. */
+/** A random node with primaries, preferably not the Raft leader. */
 export async function somePrimary({
   cluster,
   random,
@@ -68,7 +68,6 @@ export async function somePrimary({
   return choice.length === 0 ? undefined : cluster.nodes.get(random.pick(choice));
 }
 
-/** Some node. */
 export function anyNode({ cluster, random }: NemesisContext): LiveNode {
   return random.pick([...cluster.nodes.values()]);
 }
@@ -77,7 +76,7 @@ export function othersThan({ cluster }: NemesisContext, names: readonly string[]
   return [...cluster.nodes.keys()].filter((name) => !names.includes(name));
 }
 
-/** The ids of the shards that a node leads now. */
+/** The ids of the shards for which a node is primary. */
 export async function shardsOf({ cluster }: NemesisContext, node: string): Promise<number[]> {
   return ((await cluster.primaries()).get(node) ?? []).map(({ id }) => Number(id));
 }

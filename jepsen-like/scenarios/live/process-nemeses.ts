@@ -53,7 +53,7 @@ export async function kill(
   };
 }
 
-/** Half of the nodes that lead shards, but never a majority of all nodes. */
+/** Half of the nodes with primaries, but never a majority of all nodes. */
 async function halfOfPrimaries({ cluster, random }: NemesisContext): Promise<LiveNode[]> {
   const names = [...(await cluster.primaries()).keys()];
   const most = Math.floor((cluster.nodes.size - 1) / 2);

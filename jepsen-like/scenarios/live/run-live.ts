@@ -102,7 +102,7 @@ function factsOf({ watch, shards, episodes }: LiveRun): Parameters<typeof checkH
       const shard = shards.find(({ slots }) => slots.lo <= slot && slot <= slots.hi);
       return shard === undefined ? [] : watch.coldStartsOf(Number(shard.id));
     },
-    // No key is used for longer than an outage and its neighbours.
+    // No key is in use for longer than one outage and those adjacent to it.
     clockSlackMs: 2 * longest,
     losses: watch.losses.map(({ shard, toEpoch, keptThrough }) => {
       return { shard, toEpoch, keptThrough } as never;

@@ -71,7 +71,7 @@ export const simFaults = {
     await context.wait(failover(context).errorsForMs + 1000);
     return { ...failover(context), victim };
   },
-  // Its writes reach the next primary, but it does not learn that.
+  // Its writes reach the next primary, but the acknowledgements do not return.
   "deaf-primary": async ({ stage, primary, backup, spare, leaseMs, wait }) => {
     stage.cluster.network.cut(backup.id, primary.id, "hold");
     stage.cut([primary], [spare], "hold");

@@ -11,9 +11,9 @@ export type LinkShape =
   | { readonly kind: "cut" }
   /** Holds everything in both directions, even ends of connections, and delivers it later. */
   | { readonly kind: "blackhole" }
-  /** Answers pass, but nothing that the opening side sends. */
+  /** Drops traffic from the connecting side, but forwards responses. */
   | { readonly kind: "half-open" }
-  /** The reverse: what the opening side sends passes, but no answers. */
+  /** Forwards traffic from the connecting side, but drops responses. */
   | { readonly kind: "unanswered" }
   /** `returnDelayMs` applies to bytes towards the opening side; default `delayMs`. */
   | { readonly kind: "delay"; readonly delayMs: number; readonly returnDelayMs?: number }
@@ -22,7 +22,6 @@ export type LinkShape =
 /** Bytes that wait in one direction of a connection before its source is no longer read. */
 const waitingBytesMax = 1024 * 1024;
 
-/** A proxy that listens. */
 export class LinkProxy {
   readonly #server: Server;
   readonly #target: number;
@@ -183,7 +182,7 @@ class Pipe {
     this.pump();
   }
 
-  /** False = the sink takes no more for now, or never again. */
+  /** Returns false if the sink is full or closed. */
   #pass({ bytes }: Piece): boolean {
     if (bytes === undefined) {
       this.#sink.destroySoon();

@@ -39,11 +39,11 @@ export type LiveClientOptions = {
   readonly thinkMsMax: number;
   /** Shortest and longest time for one attempt, in milliseconds. */
   readonly attemptMs: readonly [number, number];
-  /** Milliseconds after which an operation is given up. Default as in the simulated world. */
+  /** Milliseconds after which an operation times out. Default as in the simulated world. */
   readonly operationMs?: number;
 };
 
-/** An operation is given up after this time, as in the simulated world. */
+/** The operation timeout, as in the simulator. */
 const operationMsMax = 3000;
 const retryPauseMs = 40;
 /** The number of attempts that an impatient client abandons early, and their timeout. */
@@ -174,7 +174,7 @@ export class LiveClient implements Disposable {
   async #ownerOf({ intent, operation }: Run): Promise<Owner | undefined> {
     const isRetry = operation.attempts > 1;
     const { routing } = this.#options;
-    // A client with an old map is corrected by the nodes, every time again.
+    // A client with a stale map relies on a redirect for every operation.
     if (routing === "old-map" && isRetry) return undefined;
     if (this.#map === undefined || (routing === "map" && isRetry)) await this.#renewMap();
     const map = this.#map;

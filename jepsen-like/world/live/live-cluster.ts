@@ -103,7 +103,7 @@ export class LiveCluster implements AsyncDisposable {
     return this.nodes.get(status?.leader ?? "");
   }
 
-  /** The nodes that lead shards, with their shards. */
+  /** The nodes with primaries, with their shards. */
   async primaries(): Promise<ReadonlyMap<string, readonly ShardView[]>> {
     const led = new Map<string, ShardView[]>();
     for (const shard of (await insist(() => this.operator.shards())) ?? []) {

@@ -1,5 +1,5 @@
-// One real node process, started from the compiled tree as in production. It can be ended, stopped,
-// woken and restarted; its disk can be filled, damaged, taken away and put back.
+// One real node process, started from the compiled tree as in production. It can be killed, paused,
+// resumed and restarted; its disk can be filled, damaged, removed and restored.
 
 import { spawnSync } from "node:child_process";
 import {
@@ -23,7 +23,7 @@ const goneMsMax = 20_000;
 /** Files of a node's disk, without its config and output. */
 const isStored = (name: string): boolean => name !== "config.json" && !name.startsWith("node.");
 
-/** How a process ended without being told to. */
+/** An unexpected process exit. */
 export type UnexpectedEnd = { readonly node: string; readonly how: string };
 
 /** How a node's disk misbehaves; see faulty-disk.mjs. */
@@ -74,12 +74,12 @@ export class LiveNode {
     return this.#program.pid;
   }
 
-  /** Whether its process is stopped. */
+  /** Whether its process is paused. */
   get stopped(): boolean {
     return this.#stopped;
   }
 
-  /** Starts its process; none may run. */
+  /** Starts the process, which must not be running. */
   start(): void {
     this.#program.start();
     this.#directory.noteProcess(this.pid);
@@ -94,7 +94,7 @@ export class LiveNode {
     await this.ended(goneMsMax);
   }
 
-  /** Asks it to hand over and leave; returns at once. */
+  /** Starts a graceful shutdown without waiting for it. */
   terminate(): void {
     this.mayEnd();
     this.#program.terminate();
@@ -124,7 +124,7 @@ export class LiveNode {
     }
   }
 
-  /** Starts its process if none runs, and continues a stopped one. */
+  /** Starts its process if none runs, and resumes a paused one. */
   revive(): void {
     if (this.pid === undefined) this.start();
     else if (this.#stopped) this.resume();
@@ -150,7 +150,7 @@ export class LiveNode {
     renameSync(`${path}.new`, path);
   }
 
-  /** Whether a file of its disk contains the text; the result keeps what it has read. */
+  /** Whether a file of its disk contains the text; the returned function caches the files. */
   searchDisk(): (text: string) => boolean {
     const files = [...readFiles(this.dataDirectory)].filter(([path]) => isStored(basename(path)));
     return (text) => files.some(([, bytes]) => bytes.includes(text));

@@ -73,23 +73,23 @@ export class Operator implements Disposable {
     return (await this.#ask(admin.listLosses, {}))?.losses;
   }
 
-  /** Creates a namespace, and returns its id. @throws {CacheError} when no node does it */
+  /** Creates a namespace, and returns its id. @throws {CacheError} if it fails on every node */
   async createNamespace(name: string, config: Readonly<Record<string, string>>): Promise<number> {
     const request = { name, config: { ...config }, requestId: `create-${name}`, basisIndex: 0 };
     return (await this.#change(admin.createNamespace, request)).id;
   }
 
-  /** Changes a namespace's policies. @throws {CacheError} when no node does it */
+  /** Changes a namespace's policies. @throws {CacheError} if it fails on every node */
   async setNamespace(name: string, config: Readonly<Record<string, string>>): Promise<void> {
     await this.#change(admin.setNamespace, { name, config: { ...config } });
   }
 
-  /** Changes cluster settings. @throws {CacheError} when no node does it */
+  /** Changes cluster settings. @throws {CacheError} if it fails on every node */
   async setCluster(settings: Readonly<Record<string, string>>): Promise<void> {
     await this.#change(admin.setCluster, { settings: { ...settings } });
   }
 
-  /** Hands a shard over to another copy. @throws {CacheError} when it is refused */
+  /** Hands a shard over to another replica. @throws {CacheError} when it is refused */
   async handOver(shard: number): Promise<void> {
     await this.#change(admin.failoverShard, { shard, reason: "the suite asks" });
   }

@@ -6,12 +6,15 @@ import type { Checkpoints } from "../../../src/ports/checkpoints.js";
 import type { TappedDriver } from "./record-tap.js";
 import type { SimClock } from "./sim-clock.js";
 
-/** The wall clock of one machine, at the moments when its processes write and read their copies. */
+/**
+ * The wall clock of one machine, at the moments when its processes write and read their
+ * checkpoints.
+ */
 export class KeptTime {
   #writtenAt = Number.NEGATIVE_INFINITY;
   #isUnknown = false;
 
-  /** Whether copies were read here at a wall time before the one at which they were written. */
+  /** Whether a checkpoint was read at an earlier wall time than it was written. */
   get isUnknown(): boolean {
     return this.#isUnknown;
   }

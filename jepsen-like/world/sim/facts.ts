@@ -23,17 +23,16 @@ export type Facts = {
   phasePauses: number;
   /** Calls that waited for a paused process, which answered them when it continued. */
   callsBehindPause: number;
-  /** Calls of the probe that the cut-off node answered as primary. */
+  /** Probe calls that the partitioned node served as primary. */
   probeAnswers: number;
   /** Mutations that were deduplicated. */
   repeated: number;
-  /** Items that were evicted, on every copy. */
+  /** Items that were evicted, on every replica. */
   evictions: number;
-  /** Refusals that sent a client to another node. */
   redirects: number;
   /** Changes of the control plane's voters that its leader began. */
   voterChanges: number;
-  /** Answers of near caches, events that they received, and gaps. */
+  /** Near cache hits, received events and gaps. */
   nearHits: number;
   nearEvents: number;
   nearGaps: number;

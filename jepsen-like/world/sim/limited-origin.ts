@@ -12,7 +12,7 @@ export class LimitedOrigin {
   /** How long a load takes, milliseconds; infinite = it never ends. */
   loadMs = 20;
   #running = new Set<object>();
-  /** All loads so far, and the most that ran at once since the last {@link forget}. */
+  /** All loads so far, and their peak concurrency since the last {@link forget}. */
   loads = 0;
   most = 0;
 

@@ -4,13 +4,13 @@
 import { Violation } from "../../invariants/violation.js";
 import { MinHeap } from "./min-heap.js";
 
-/** So many events within one virtual millisecond are a livelock. */
+/** This many events within one virtual millisecond indicate a livelock. */
 const burstSteps = 1 << 19;
 
 /** An event that can be cancelled. */
 export type ScheduledEvent = {
   readonly at: number;
-  /** Ties are broken by the order of scheduling, so that equal seeds run alike. */
+  /** Ties are broken by the order of scheduling, so that equal seeds give identical runs. */
   readonly order: number;
   work: (() => void) | undefined;
 };

@@ -80,7 +80,7 @@ export class SimCaller {
     });
   }
 
-  /** The node's reply names the pace, as in its request streams. */
+  /** The node's reply carries the fallback load rate, as in its request streams. */
   #learn(node: NodeId): void {
     const { nodes, namespace, scheduler } = this.#options;
     const rate = nodes.get(node)?.running?.services.shards.loadRate(this, namespace);
@@ -111,7 +111,7 @@ export class SimCaller {
       return;
     }
     scheduler.after(turnMs, () => {
-      // No node has allowed it, so no budget counts it.
+      // No node granted a permit, so the load counts against no budget.
       const isPermitted = false;
       const end = (worked: boolean): void => call.done(worked ? "loaded" : "failed");
       origin.load(call.patienceMs, end, isPermitted);

@@ -74,7 +74,7 @@ export type ClusterKnobs = {
   readonly byName?: boolean;
   /** Milliseconds of work that a request costs a node; default: nodes do not measure their work. */
   readonly requestMs?: number;
-  /** Whether nodes never become quiet, so that no confirmation waits; default: they do. */
+  /** Keeps nodes out of idle mode, so that lease confirmations are not delayed. Default: false. */
   readonly isWatched?: boolean;
   /** The release with which all nodes begin; default: this one. */
   readonly release?: PeerFacts;
@@ -142,13 +142,13 @@ export class SimCluster {
     readonly slots: SlotRange | undefined;
     readonly kept: readonly string[];
   }[] = [];
-  /** The epochs of restored shards that nobody has served yet. */
+  /** The epochs of restored shards that have not been served yet. */
   readonly #restores = new Map<ShardId, number>();
   /** Each shard's record whenever it got other slots, the oldest first. */
   readonly #extents: Shard[] = [];
   /** What each process had applied before its current step. */
   readonly #appliedBefore = new WeakMap<NodeDriver, number>();
-  /** Epochs in which followers took over. */
+  /** Epochs in which read replicas were promoted. */
   readonly #promotions = new Set<number>();
   /** Shards whose items may miss from an epoch on: of unknown downtime, or partly restored. */
   readonly #distrusted: Loss[] = [];
@@ -224,7 +224,7 @@ export class SimCluster {
     return this.control.newest.shards.length || this.knobs.shards;
   }
 
-  /** How many pairs of copies were compared so far. */
+  /** How many pairs of replicas were compared so far. */
   get copiesCompared(): number {
     return this.#copiesCompared;
   }
@@ -294,7 +294,7 @@ export class SimCluster {
     this.#copiesCompared += checkReplicasEqual(this.nodes.values(), this.shardCount);
     const processes = [...this.nodes.values()].flatMap((node) => node.processes());
     for (const running of processes) this.serving.check(running, true);
-    // One per round is enough: an error in an engine stays.
+    // Checking one per round is enough, because engine corruption persists.
     const inTurn = processes[this.#wholeChecks++ % processes.length];
     if (inTurn !== undefined) checkEngine(inTurn);
   }
@@ -306,7 +306,7 @@ export class SimCluster {
     this.ledger.checkLosses(this.control.newest.losses);
   }
 
-  /** Compares the answers of near caches with the whole history. */
+  /** Checks near cache hits against the whole history. */
   checkNearAnswers(): void {
     const { shards } = this.control.newest;
     const shardOf = (key: string): number => {
@@ -336,7 +336,7 @@ export class SimCluster {
 
   /** The losses as clients see them: by slots, since shards are split and merged. */
   lossesSeen(): readonly Loss[] {
-    // Where a follower took over, all items are stale: most clients find none.
+    // After a read replica is promoted, all items are stale, so most reads miss.
     const seen: Loss[] = this.control.newest.losses.map((loss) => {
       return this.#promotions.has(loss.toEpoch) ? { ...loss, keptThrough: 0 } : loss;
     });
@@ -522,12 +522,12 @@ export class SimCluster {
   #checkDrop(driver: NodeDriver | undefined, shard: ShardId): void {
     const record = driver?.state.shards[shard];
     const member = driver?.member;
-    // A process that was asked to stop, or cannot continue, forgets everything.
+    // A stopping or failed process discards all of its replicas.
     if (driver?.leaving !== false || record === undefined || member === undefined) return;
     if (driver.stopped) return;
-    // The copy was one of the shard that had this id before.
+    // The replica belonged to an earlier shard with this id.
     if (isReplaced(this.#appliedBefore.get(driver) ?? 0, record)) return;
-    // The interim copy makes way for the recovered one.
+    // The recovered replica replaces the interim one.
     if ((record.restored?.epoch ?? 0) > (this.#appliedBefore.get(driver) ?? 0)) return;
     const processes = this.nodes.get(driver.self)?.processes() ?? [];
     if (processes.find((one) => one.driver === driver)?.process.doomed === true) return;

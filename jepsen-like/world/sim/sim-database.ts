@@ -11,7 +11,7 @@ export type LogEntry = {
   readonly id: number;
   /** undefined = the log does not say what changed. */
   readonly key: string | undefined;
-  /** How many rows besides this one the same transaction changes before it. Nobody reads them. */
+  /** The number of other, unread rows that the same transaction changes first. */
   readonly others: number;
   /** The position after it. */
   readonly end: LogPosition;
@@ -30,13 +30,13 @@ const entryBytes = 16n;
 export class SimDatabase {
   readonly system = "7000000000000000001";
   timeline = 1;
-  /** Whether the table has another name for now. Nobody can read its rows then. */
+  /** Whether the table is temporarily renamed, and therefore unreadable. */
   isAway = false;
   /** How long the replica takes to replay a change, in milliseconds. */
   replicaLagMs = 0;
   /** Persistent slots and their confirmed positions. */
   readonly slots = new Map<string, LogPosition>();
-  /** Slots whose log was removed, because they held too much of it. Nothing can be read there. */
+  /** Slots that were invalidated for retaining too much WAL. */
   readonly lostSlots = new Set<string>();
   readonly #scheduler: Scheduler;
   readonly #rows = new Map<string, string>();
@@ -56,7 +56,7 @@ export class SimDatabase {
     return this.#log.at(-1)?.end ?? entryBytes;
   }
 
-  /** What the catalogue says about the table. */
+  /** The table's catalog entry. */
   get catalogue(): string {
     return `${this.#tables}${this.isAway ? " is away" : ""}`;
   }
@@ -79,7 +79,7 @@ export class SimDatabase {
     this.#write(new Map([[key, value]]), { key, lateMs, others });
   }
 
-  /** Another table gets the name of this one, with other rows. */
+  /** Replaces the table with a new one of the same name. */
   replaceTable(rows: ReadonlyMap<string, string>): void {
     this.#tables++;
     this.#write(rows, { key: undefined, lateMs: 0, others: 0 });

@@ -320,7 +320,7 @@ export class SimDisk {
   }
 
   #end(write: PendingWrite, done: (error: StoreError | undefined) => void): void {
-    // The process crashed, and the write's fate is decided.
+    // The crash has already determined the write's outcome.
     if (!this.#pending.includes(write)) return;
     if (this.#pending[0] !== write) {
       write.overdue = true;

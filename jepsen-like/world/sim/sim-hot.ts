@@ -19,7 +19,7 @@ import { learnMap } from "./sim-near.js";
 
 export type SimHotOptions = Omit<NearLinkOptions, "isDeafTo"> & {
   readonly id: number;
-  /** All its answers, near or not: none may be older than a second. */
+  /** All of its reads, near-cached or not. None may be more than a second stale. */
   readonly answers: NearAnswer[];
   readonly namespace: string;
   /** The key that it reads now. */

@@ -25,7 +25,7 @@ export type Attempt =
   | { readonly kind: "replied"; readonly reply: OperatorReply }
   /** No connection: it definitely did not happen. */
   | { readonly kind: "unreachable" }
-  /** The connection broke, or nothing came in time: it may have happened. */
+  /** The connection broke or timed out, so the outcome is unknown. */
   | { readonly kind: "lost" };
 
 /** The response to an operator: of a change, or the result of a read. */
@@ -38,7 +38,7 @@ export type Question =
   /** `epoch` = by which the client routed; 0 = none. */
   | { readonly kind: "data"; readonly request: DataRequest; readonly epoch: number }
   | { readonly kind: "map" }
-  /** A call of the operators' service. */
+  /** An admin service call. */
   | {
       readonly kind: "admin";
       readonly ask: (

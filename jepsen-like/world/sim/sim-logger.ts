@@ -38,7 +38,7 @@ export class SimLogger implements Logger {
     this.#add("error", message, fields);
   }
 
-  /** Adds a line from the world itself about this node. */
+  /** Logs a simulator message about this node. */
   note(message: string): void {
     this.#add("world", message, undefined);
   }

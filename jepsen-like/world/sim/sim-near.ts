@@ -95,12 +95,12 @@ export class SimNear {
     this.#tick();
   }
 
-  /** Asks the nodes for proofs, as it does five times a second. */
+  /** Requests freshness proofs, as the SDK does five times a second. */
   probe(): void {
     this.#cache.tick();
   }
 
-  /** Stops or continues its process: messages that arrive meanwhile wait. */
+  /** Pauses or resumes the process. Incoming messages queue during a pause. */
   setStill(isStill: boolean): void {
     this.#isStill = isStill;
   }
@@ -151,7 +151,7 @@ export class SimNear {
       if (this.#stopped) return;
       if (!this.#isStill && random.chance(stillChance)) this.#standStill();
       const { namespace, key } = next(random);
-      // A process that continues runs its own work before messages from the network.
+      // A resumed process runs its own work before messages from the network.
       const lateMs = random.chance(0.05) ? random.float() * 50 : 0;
       this.read(namespace, key, () => this.#think(), lateMs);
     });

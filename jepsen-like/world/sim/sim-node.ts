@@ -96,12 +96,12 @@ export type SimNodeOptions = {
   readonly itemBytesMax: number | undefined;
   /** As in the cluster's knobs. */
   readonly requestMs: number | undefined;
-  /** Whether it never becomes quiet, as if a console were connected. */
+  /** Keeps the node out of idle mode, as a connected console would. */
   readonly isWatched: boolean;
   /** Lets checkers observe an engine's calls. */
   readonly tap: (engine: CacheEngine, of: TappedDriver) => CacheEngine;
   readonly onFatal: (node: NodeId, reason: string) => void;
-  /** Whether the cluster has removed this node, so that its process ends by itself. */
+  /** Whether the cluster has removed this node, so that its process exits. */
   readonly isRemoved: () => boolean;
   /** Whether a store has a vote in the control plane. */
   readonly votes: (store: StoreId) => boolean;
@@ -121,7 +121,7 @@ export function twinOf(id: NodeId): string {
 }
 
 const logLinesKept = 60;
-/** Small tables: they reach their limits, and copies are cheap to compare. */
+/** Small tables: they reach their limits, and replicas are cheap to compare. */
 const engineLimits = { tagStampsMax: 4, tagsRememberedMax: 2, keyStampBuckets: 64 };
 /** Small pages: engines start quickly, and items move between them. */
 const engineMemory = { pageBytes: 4096 };
@@ -286,7 +286,7 @@ export class SimNode {
     this.logger.note("lost power");
   }
 
-  /** Asks the process to hand over and end (SIGTERM); it may take a while. */
+  /** Starts a graceful shutdown (SIGTERM). */
   terminate(): void {
     const running = this.#running;
     if (running === undefined) return;
@@ -357,8 +357,8 @@ export class SimNode {
   }
 
   /**
-   * Ends the second process, and starts the first one again if it had to give way. If the control
-   * plane counts on the second disk by now, that one stays.
+   * Ends the second process, and starts the first one again if it was displaced. If the control
+   * plane has registered the second disk by now, that one stays.
    */
   endTwin(): void {
     const twin = this.#twin;
@@ -425,7 +425,8 @@ export class SimNode {
 
   /**
    * Ends the replacement and the replaced process, and restores the first disk. If the control
-   * plane counts on the second disk by now, that one stays: there may be no majority without it.
+   * plane has registered the second disk by now, that one stays: there may be no majority without
+   * it.
    */
   restore(): void {
     const spare = this.#spare;
@@ -440,8 +441,8 @@ export class SimNode {
   }
 
   /**
-   * Changes this machine's wall clock, but never back around a sleep: only the wall clock shows a
-   * process that its machine slept, and if both fail no lease by clocks is safe.
+   * Changes the wall clock, but never backwards around a suspend. Only the wall clock reveals a
+   * suspend, and no clock-based lease is safe if both clocks fail.
    */
   jumpWall(milliseconds: number): number {
     const { now } = this.#options.scheduler;
@@ -509,7 +510,7 @@ export class SimNode {
     });
   }
 
-  /** Another process has this name: this one ends, whichever of them started first. */
+  /** Exits because another process has the same node id, whichever started first. */
   #wasSecond(process: SimProcess): void {
     this.#options.facts.namesakesEnded++;
     this.logger.note("ends: another process has its name");

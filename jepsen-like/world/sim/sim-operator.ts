@@ -26,7 +26,7 @@ export type SimOperatorOptions = {
 const operationMs = 4000;
 const retryPauseMs = 80;
 
-/** Refusals by the log itself: they show the state at that moment. */
+/** Errors from the state machine, which reflect its state at that index. */
 const definite = /^(?:NAMESPACE_EXISTS|UNKNOWN_NAMESPACE)$/;
 
 export class SimOperator {
@@ -157,7 +157,7 @@ type Run = {
 
 type Ask = Extract<Parameters<SimListener["ask"]>[1], { kind: "admin" }>["ask"];
 
-/** Turns an action into a call of the operators' service. */
+/** Turns an action into a call of the admin service. */
 function adminCall(
   action: AdminAction,
   request: Pick<ChangeTerms, "requestId" | "basisIndex">,

@@ -1,5 +1,5 @@
-// One operating-system process of the simulated world: all of a node's work runs inside it, one
-// piece at a time, and it can be stopped, even in the middle of its work, and killed.
+// A simulated operating system process. It runs a node's tasks one at a time, and can be paused
+// (even within a task) or killed.
 
 import type { Random } from "../../../src/base/random.js";
 import { RingBuffer } from "../../../src/base/ring-buffer.js";
@@ -7,13 +7,13 @@ import type { PeerMessageKind } from "../../../src/ports/peer-transport.js";
 import { Violation } from "../../invariants/violation.js";
 import type { Scheduler } from "./scheduler.js";
 
-/** The cause of a piece of work: a peer's message by its kind, or another event. */
+/** The cause of a task: a peer's message by its kind, or another event. */
 export type WakeReason = PeerMessageKind | "timer" | "disk" | "client" | "signal";
 
 /** The order in which a process handles what queued up while it paused. */
 type Backlog = "by-time" | "timers-first" | "messages-first";
 
-/** How long a process takes, in virtual milliseconds, for each piece of a backlog. */
+/** How long a process takes, in virtual milliseconds, for each queued task. */
 const backlogStepMs = 0.01;
 
 /** The most turns that one event may cause while no time passes. */
@@ -21,10 +21,10 @@ const turnsMax = 20_000;
 
 type Wake = { readonly reason: WakeReason; readonly work: () => void };
 
-/** A planned stop in the middle of work. */
+/** A scheduled pause within a task. */
 type Stall = {
   readonly milliseconds: number;
-  /** Whether the clock reading returns the time from before the stop. */
+  /** Whether the clock reading returns the time from before the pause. */
   readonly timeIsOld: boolean;
   readonly onStall: () => void;
   left: number;
@@ -37,9 +37,9 @@ class ProcessDied extends Error {
 
 /** Observes everything that a process does. */
 export type ProcessObserver = {
-  /** Before a piece of work; for the trace. */
+  /** Before a task; for the trace. */
   began(reason: WakeReason): void;
-  /** After a piece of work and all the work that it scheduled at once. */
+  /** After a task and all of its immediate follow-up work. */
   ended(reason: WakeReason): void;
 };
 
@@ -61,7 +61,7 @@ export class SimProcess {
   #awakeSince: number;
   /** Set by the network, which closes its connections. */
   onExit: (() => void) | undefined;
-  /** Set if promises continue its work after a piece has ended; see async-runtime.ts. */
+  /** Set if promises continue its work after a task has ended; see async-runtime.ts. */
   onEnter: (() => void) | undefined;
 
   constructor(options: {
@@ -85,7 +85,7 @@ export class SimProcess {
     return this.#alive;
   }
 
-  /** Whether its disk reported that nothing can be written: it forgets everything and ends. */
+  /** Whether a disk write failed, which makes the process discard its state and exit. */
   get doomed(): boolean {
     return this.#doomed;
   }
@@ -115,7 +115,7 @@ export class SimProcess {
     this.#enter(reason, work);
   }
 
-  /** Runs work after the current piece. */
+  /** Runs work after the current task. */
   soon(work: () => void): void {
     if (!this.#alive) return;
     this.#soon.push(work);
@@ -125,7 +125,7 @@ export class SimProcess {
     else this.#scheduler.after(0, wake);
   }
 
-  /** Stops the process between two pieces of work; pauses nest. */
+  /** Pauses the process between two tasks; pauses nest. */
   pause(): void {
     this.#stops++;
   }
@@ -156,7 +156,7 @@ export class SimProcess {
     this.#stall = { ...stall, left: stall.nth };
   }
 
-  /** Whether a stop in the middle of work is planned. */
+  /** Whether a pause within a task is scheduled. */
   get isStallArmed(): boolean {
     return this.#stall !== undefined;
   }
@@ -218,7 +218,7 @@ export class SimProcess {
     if (this.#alive && this.#stops === 0) this.#drain();
   }
 
-  /** Handles the backlog, one piece per event, so that checkers see every step. */
+  /** Handles the backlog, one task per event, so that checkers see every step. */
   #drain(): void {
     if (this.#draining || this.#backlog.length === 0) return;
     this.#draining = true;

@@ -47,7 +47,7 @@ export class QueryScene implements AsyncDisposable {
     return scene;
   }
 
-  /** Starts the worker, and waits until applications can know of it. */
+  /** Starts the worker, and waits until applications can discover it. */
   async follow(): Promise<void> {
     const { address } = this.node;
     const options = { cache: address, postgres: this.postgres.url, queries: true };
@@ -100,10 +100,7 @@ export class QueryScene implements AsyncDisposable {
     );
   }
 
-  /**
-   * Runs a query until it is answered from the cache, and compares that with the database's own
-   * answer.
-   */
+  /** Runs a query until it hits the cache, and compares the result with the database's. */
   async sameFromCache<Result>(cached: () => Promise<Result>, plain: () => Promise<Result>) {
     await cached();
     this.explanations.length = 0;

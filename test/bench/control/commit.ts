@@ -11,16 +11,15 @@ import { say, type TimeBudget } from "../../support/command-line.js";
 import { median, rounded, type Summary, summarize } from "../../support/samples.js";
 import { EtcdPeer, etcdVersion } from "./etcd-peer.js";
 
-/** Figures of one way to make changes: of all samples, and the median of the runs' medians. */
+/** Latency of one kind of change: over all samples, and the median of the runs' medians. */
 export type CommitFigures = Summary & { readonly medianOfRunsMs: number };
 
-/** The result of committing. */
 export type CommitResult = {
   readonly runs: number;
   readonly changesPerRun: number;
-  /** One command that changes nothing, through gRPC at the leader: the commit alone. */
+  /** A no-op command sent to the leader over gRPC, which measures only the commit. */
   readonly bare: CommitFigures & Verdict;
-  /** A namespace's field set there: every shard is reconfigured after it. */
+  /** A namespace change sent to the leader, which reconfigures every shard. */
   readonly change: CommitFigures & Verdict;
   /** The same through the SDK, which asks the leader for its position first. */
   readonly sdkChange: CommitFigures & Verdict;

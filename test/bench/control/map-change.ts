@@ -10,14 +10,13 @@ import type { BenchCluster } from "../../support/cluster.js";
 import { say, type TimeBudget } from "../../support/command-line.js";
 import { rounded, type Summary, summarize } from "../../support/samples.js";
 
-/** The result of spreading map changes. */
+/** Propagation times of shard map changes. */
 export type MapChangeResult = {
   readonly clients: number;
   readonly nodes: number;
   readonly changes: number;
   /**
-   * From the first node that showed a map version, which is when it was committed and applied, to
-   * the last node and client that had it; every version by itself.
+   * For each map version, the time from the first node that applied it to the last node or client.
    */
   readonly spread: Summary;
   /** From the handover request until the last observer has its result. */
@@ -146,7 +145,7 @@ class Watchers implements AsyncDisposable {
     this.nodes = this.#channels.map((channel, at) => this.#watch(channel, at === 0));
   }
 
-  /** Resolves once everybody has the current map. */
+  /** Resolves once every observer has the current map. */
   static async open(cluster: BenchCluster): Promise<Watchers> {
     const { addresses } = cluster;
     const open = await Promise.all(

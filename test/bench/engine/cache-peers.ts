@@ -150,7 +150,7 @@ export class CachePeer implements AsyncDisposable {
     await this.#server[Symbol.asyncDispose]();
   }
 
-  /** Resolves when the bytes are on their way: the buffer may then be written again. */
+  /** Resolves once the bytes are written and the buffer can be reused. */
   #send(bytes: Buffer): Promise<void> {
     return new Promise((resolve, reject) => {
       this.#socket.write(bytes, (error) => (error ? reject(error) : resolve()));

@@ -1,5 +1,5 @@
-// Load in slices, as a server's event loop gets it: requests arrive at a steady rate whether or not
-// they are served, some are taken at a time, and timers come between.
+// An open-loop load as a server's event loop sees it: requests arrive at a steady rate and are
+// handled in batches, with timers in between.
 
 import { Lateness, type Pause } from "./lateness.js";
 
@@ -22,7 +22,7 @@ export type LoadResult = {
 };
 
 const tickMs = 25;
-/** Requests taken before other events get their turn: about what one read of a socket brings. */
+/** Requests per event loop turn: roughly one socket read. */
 const sliceMax = 64;
 /** The queue limit, in milliseconds of requests. Further requests are rejected. */
 const queueMs = 200;

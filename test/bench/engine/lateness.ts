@@ -2,7 +2,7 @@
 
 import { quantile, rounded } from "../../support/samples.js";
 
-/** Quantiles of a run's lateness, in milliseconds. */
+/** Quantiles of the event loop delay, in milliseconds. */
 export type Pause = {
   readonly p50: number;
   readonly p99: number;

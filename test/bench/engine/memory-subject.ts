@@ -65,8 +65,8 @@ const warmLiving = 20_000;
 const warmObjects = 4_000_000;
 
 /**
- * Lets the heap grow to the size that it has in every process that has run for a while, so that it
- * does not count as memory of the items. It grows only by what outlives a collection.
+ * Grows the heap to its steady-state size, so that this growth is not attributed to the items. Only
+ * objects that survive a collection make it grow.
  */
 function warmUp(): void {
   const living: unknown[] = new Array(warmLiving).fill(undefined);

@@ -27,7 +27,7 @@ export type MemoryResult = {
 
 /** The number of item counts measured per doubling. */
 const steps = 8;
-/** Milliseconds in which a peer may finish what it does in the background. */
+/** Time for a peer to finish its background work. */
 const settleMs = 500;
 
 /** Measures all implementations at about this many items. */

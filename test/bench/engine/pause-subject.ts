@@ -22,7 +22,7 @@ const requestsPerSecond = 50_000;
 const tagCount = 10_000;
 const taggedEvery = 20;
 const tagInvalidationsPerSecond = 10;
-/** Far fewer than are new, so that the budget stays full and most of the new ones evict. */
+/** Far below the insert rate, so that the cache stays full and most inserts evict. */
 const expirationsPerSecond = 1000;
 const dayMs = 24 * 3_600_000;
 
@@ -95,7 +95,7 @@ class MixedLoad {
 
   /** Sets items until every shard has had to evict; returns how many there are. */
   fill(): number {
-    // Shards own unequal numbers of keys: a little more than fits fills the last one, too.
+    // Keys are unevenly distributed, so a small surplus is needed to fill every shard.
     const enough = Math.ceil(this.#items * 1.02);
     while (this.#newest < enough) this.#set(this.#newest++);
     return this.#node.items();

@@ -61,7 +61,7 @@ export async function measurePauses(
   };
 }
 
-/** So many items that expire at one moment, and a change of the policy with as many present. */
+/** Measures the simultaneous expiry of `items` items, and a policy change at that size. */
 export async function measureSurge(items: number): Promise<SurgeFigures> {
   await using control = await startSubject<LoadResult>("idle");
   await using node = await startSubject<unknown>("surge", "", String(items));

@@ -112,7 +112,7 @@ export class ShardedEngine {
     this.configure(defaultNamespaceConfig.eviction);
   }
 
-  /** Puts the namespace under a policy in every shard, as primaries do in one turn. */
+  /** Sets the eviction policy in every shard within one turn, as primaries do. */
   configure(eviction: EvictionPolicy): void {
     const { maxBytes } = this;
     const config = { ...defaultNamespaceConfig, eviction, maxBytes };
@@ -138,7 +138,7 @@ export class ShardedEngine {
     return store.read(namespace, key, this.now, this.out);
   }
 
-  /** Sets a key as a node does for its clients, who may repeat every request. */
+  /** Sets a key with a request identity, as for a client that may retry. */
   set(shard: number, key: Uint8Array, value: Uint8Array, ttl: number): void {
     const store = this.stores[shard] as ShardStore;
     const item = this.#set;
@@ -160,7 +160,7 @@ export class ShardedEngine {
     this.#log(shard, item);
   }
 
-  /** Evaluates a request and applies what comes out; false when nothing was to be applied. */
+  /** Evaluates a request and applies its records. Returns false if there were none. */
   mutate(shard: number, request: MutationRequest): boolean {
     const store = this.stores[shard] as ShardStore;
     const last = this.#last[shard] as Sequence;

@@ -33,7 +33,7 @@ export function speedSubject(kind: string, items: number): SubjectApi {
   }
 }
 
-/** The keys of requests one after the other, as a socket's buffer has them. */
+/** Request keys laid out contiguously, as in a socket buffer. */
 function keyLog(count: number, items: number, random: Random): Buffer {
   const log = Buffer.alloc(count * keyLength);
   for (let at = 0; at < log.length; at += keyLength) {
@@ -101,7 +101,7 @@ function textual(
   holder: Textual,
   put: (key: string, value: Buffer) => void,
 ): SubjectApi {
-  // The texts that the holder has: their hashes are known, and equality is found by identity.
+  // The strings that the store holds: their hashes are cached, and they compare by identity.
   const keys = Array.from({ length: items }, (_, n) => keyText(n));
   for (let n = 0; n < items; n++) put(keys[n] as string, valueFor(n));
   const asked = (count: number) =>

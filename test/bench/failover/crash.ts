@@ -1,5 +1,5 @@
-// Crashes: SIGKILL of a node that leads shards, until each of its shards acknowledges a write
-// again; with the control plane's leader spared, or chosen; with the default lease, or a shorter.
+// Measures the time from SIGKILL of a node until each of its shards accepts writes again. Variants
+// kill or spare the Raft leader, and use the default or a shorter lease.
 
 import type { BenchCluster } from "../../support/cluster.js";
 import { say, type TimeBudget } from "../../support/command-line.js";
@@ -91,7 +91,7 @@ export async function restart(cluster: BenchCluster, ids: readonly string[]): Pr
   await cluster.untilWhole();
 }
 
-/** A node of the requested kind that leads its share of the shards. */
+/** A node of the requested kind that has its share of primaries. */
 async function chooseVictim(cluster: BenchCluster, kind: CrashOptions["victim"]): Promise<string> {
   const { nodes, leader, shards } = await cluster.untilWhole();
   const candidates = nodes

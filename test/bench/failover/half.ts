@@ -30,7 +30,7 @@ const startsMax = 10;
 /** Nodes of the zone that keeps the quorum come first; the other zone is killed. */
 const zones = ["a", "a", "b", "b"];
 
-/** Measures both cases in turns. */
+/** Measures both cases alternately. */
 export async function measureHalf(
   options: BenchOptions,
   budget: TimeBudget,
@@ -80,7 +80,7 @@ async function startLedFromFirstZone(spec: BenchOptions): Promise<BenchCluster> 
     const cluster = await BenchCluster.start(options);
     const { leader, nodes } = await cluster.untilWhole();
     const fits = nodes.some((node) => node.id === leader && node.zone === zones[0]);
-    // A node that came late, because the machine was busy, leads nothing.
+    // A node that started late on a busy machine has no primaries.
     if (fits && nodes.every((node) => node.primaries > 0)) return cluster;
     await cluster[Symbol.asyncDispose]();
     if (attempt === startsMax) throw new Error(`no fitting cluster in ${attempt} starts`);

@@ -39,7 +39,7 @@ const writtenEvery = 4;
 /** Milliseconds between operations of one shard. */
 const writePauseMs = 5;
 const readPauseMs = 50;
-/** Milliseconds of load before anything counts: new processes still compile their code. */
+/** Unmeasured warm-up time for JIT compilation. */
 const warmUpMs = 10_000;
 /** Milliseconds after a handover that still belong to it. */
 const afterMs = 300;
@@ -58,7 +58,7 @@ export async function measureSigterm(
   let rounds = 0;
   while (rounds < roundsMax && (rounds === 0 || budget.fits(sigtermRoundMs))) {
     const { leader, nodes, shards } = await cluster.untilWhole();
-    // In turn, but not one that came back when no copy was missing: it leads nothing.
+    // Round-robin, skipping nodes that rejoined a fully replicated cluster and have no primaries.
     const inTurn = (index: number): string => nodes[(rounds + index) % nodes.length]?.id ?? "";
     const holds = (id: string): boolean => nodes.some((node) => node.id === id && mayLead(node));
     const victim = [0, 1, 2].map(inTurn).find(holds) ?? inTurn(0);
@@ -131,7 +131,7 @@ async function untilLater(writer: ShardWriter, ordinal: number): Promise<void> {
   }
 }
 
-/** The same load when nothing happens, over a window of the usual length. */
+/** The baseline: the same load without a handover, over a typical window. */
 async function rest(load: ShardLoad, pauses: Pauses): Promise<void> {
   await delay(afterMs);
   const from = performance.now();

@@ -34,7 +34,7 @@ export type HotOutcome = {
 export type HotTargets = { readonly holdfast: string; readonly redisPorts: readonly number[] };
 
 const value = Buffer.alloc(200, "v");
-/** A busy machine takes its time to start all of this. */
+/** Startup is slow on a busy machine. */
 const timeoutMs = 60_000;
 const callers = 64;
 const hotShare = 0.9;

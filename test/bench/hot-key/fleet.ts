@@ -1,5 +1,5 @@
 // The shared part of bench:hotkey and demo:hotkey: three nodes, Redis Cluster beside them where it
-// is installed, and eight application processes that all read what they are told.
+// is installed, and eight application processes that generate reads.
 
 import { join } from "node:path";
 import { builtProgram } from "../../../jepsen-like/pool/worker-program.js";
@@ -62,7 +62,7 @@ export class HotFleet implements AsyncDisposable {
     return Array.from({ length: nodes }, (_, at) => this.cluster.program(`n${at + 1}`).pid ?? 0);
   }
 
-  /** Makes a key that nobody has read yet, and keys beside it in its slot. */
+  /** Creates a new key, and other keys in the same slot. */
   async newKey(): Promise<Pick<HotTask, "hot" | "beside">> {
     const hot = `{page-${++this.#keys}}`;
     const beside = `${hot}:`;

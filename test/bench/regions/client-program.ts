@@ -1,4 +1,4 @@
-// The program of an application in one region. It does what its parent asks, and measures it.
+// An application process in one region. It runs and times the operations that its parent requests.
 
 // Imported first, so that the client runs with a node's engine flags.
 import "../../../src/server/engine-flags.js";
@@ -39,7 +39,7 @@ type Responses = {
   };
   /** When the last delete began, and how long each took. */
   readonly remove: { readonly startedAt: number; readonly times: readonly number[] };
-  /** When a copy in the region no longer had the key. */
+  /** When a replica in the region no longer had the key. */
   readonly awaitMiss: number;
   /** When a reader in the region saw the value. */
   readonly awaitValue: number;
@@ -51,14 +51,14 @@ type Responses = {
   readonly count: number;
 };
 
-/** Milliseconds between two reads: the machine must not be what is measured. */
+/** The interval between reads, long enough not to saturate the machine. */
 const readEveryMs = 4;
 
 let client: CacheClient;
 let items: NamespaceClient<string>;
 let region = "";
 
-/** The same time in all processes of this machine, in milliseconds. */
+/** A clock in milliseconds that all processes on this machine share. */
 const clock = (): number => performance.timeOrigin + performance.now();
 
 async function timed(work: () => Promise<unknown>): Promise<number> {

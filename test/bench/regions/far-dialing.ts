@@ -1,5 +1,4 @@
-// Makes a client process dial far nodes through its region's links, so that each connection takes
-// as long as the distance demands.
+// Routes a client's connections to remote nodes through proxies that add cross-region latency.
 
 import { Socket } from "node:net";
 

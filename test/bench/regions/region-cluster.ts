@@ -36,7 +36,7 @@ const pollMs = 100;
 type Link = { readonly from: string; readonly to: string; readonly proxy: LinkProxy };
 
 export class RegionCluster implements AsyncDisposable {
-  /** An operator's client, which is near to all nodes. */
+  /** An admin client without added latency. */
   readonly operator: CacheClient;
   readonly #options: RegionClusterOptions;
   readonly #launcher: ClusterLauncher;
@@ -85,7 +85,7 @@ export class RegionCluster implements AsyncDisposable {
     return this.#options.regions[Number(node.slice(1)) - 1] ?? "";
   }
 
-  /** Makes a region the home, and waits until all others have a follower of each shard. */
+  /** Makes a region the home, and waits until all others have a read replica of each shard. */
   async settle(home: string, survive: "zone" | "region" = "zone"): Promise<void> {
     const { admin } = this.operator;
     await admin.setCluster({ home, survive });

@@ -56,9 +56,7 @@ async function bench(options: BenchOptions, _budget: TimeBudget): Promise<BenchR
   return { versions: { holdfast: holdfastVersion() }, text: tableOf(figures), record: figures };
 }
 
-/**
- * Reads far from home and in the lone cluster take turns, since the machine has other work, too.
- */
+/** Alternates between remote reads and the single-region baseline, so that noise affects both. */
 async function measureReads(parts: {
   readonly far: readonly RegionClient[];
   readonly alone: RegionClient;
@@ -66,7 +64,7 @@ async function measureReads(parts: {
   readonly windows: number;
 }) {
   const { far, alone, writer, windows } = parts;
-  // The first reads of a process still compile.
+  // JIT warm-up.
   for (const client of [...far, alone]) await client.call("read", { keys, ms: windowMs });
   const [near, base]: [number[], number[]] = [[], []];
   let [local, all] = [0, 0];
@@ -114,7 +112,7 @@ async function measureInvalidations(eu: RegionClient, far: readonly RegionClient
   for (let turn = 0; turn < count; turn++) {
     const key = `told-${turn}`;
     await eu.call("write", { keys: [key], value: "v" });
-    // Every region has it before it goes.
+    // Every region must have the key before it is deleted.
     await Promise.all(far.map((client) => client.call("count", { keys: [key], value: "v" })));
     const gone = far.map((client) => client.call("awaitMiss", { key }));
     const { startedAt } = await eu.call("remove", { keys: [key] });
@@ -124,7 +122,7 @@ async function measureInvalidations(eu: RegionClient, far: readonly RegionClient
   return { p50: rounded(median(times)), p99: rounded(quantile(times, 0.99)), oneWayMs: way };
 }
 
-/** Counts from when the region knows that it is cut off. */
+/** Measures from when the region detects the partition. */
 async function measureRefusals(world: RegionCluster, us: RegionClient, count: number) {
   world.setCut("us", true);
   const cutAt = performance.now();

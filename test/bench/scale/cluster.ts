@@ -40,11 +40,10 @@ type Node = { readonly member: Member; readonly holder: LeaseHolder; readonly le
 export type ClusterSize = {
   readonly nodes: number;
   readonly shards: number;
-  /** With several, the first is the home of all primaries, and the others follow. */
+  /** With several, the first is the home of all primaries, and the others have read replicas. */
   readonly regions: number;
 };
 
-/** The cluster. */
 export class LargeCluster {
   readonly #coordinator: Coordinator;
   readonly #nodes = new Map<NodeId, Node>();
@@ -79,7 +78,7 @@ export class LargeCluster {
     return (this.#spent - before) / 1000;
   }
 
-  /** One shard changes: a node applies that and tells one client. */
+  /** One shard changes: a node applies that and notifies one client. */
   change(at: number): { readonly ms: number; readonly bytes: number } {
     const shard = this.#state.shards[(at * 7919) % this.#state.shards.length];
     if (shard?.primary === undefined) throw new Error("unreachable: every shard has a primary");

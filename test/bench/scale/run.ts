@@ -45,7 +45,7 @@ function exponentOf(points: readonly (readonly [size: number, cost: number])[]):
 function measured(size: (typeof sizes)[number], regions: number, options: BenchOptions): Row {
   const effort = options.quick ? "quick" : "full";
   const cluster = new LargeCluster({ ...size, regions });
-  // Until the code is compiled and the first leases are out.
+  // Warm up until the code is compiled and the first leases are granted.
   cluster.run(2000);
   const seconds = Array.from({ length: rounds[effort] }, () => cluster.run(1000));
   const deltas = Array.from({ length: changes[effort] }, (_, at) => cluster.change(at));

@@ -15,7 +15,7 @@ export type NearSubjectKind = "near" | "lru-cache";
 /** The load that it is asked to run. */
 export type NearLoad = {
   readonly ms: number;
-  /** Whether each answer is awaited, which costs both the same. */
+  /** Whether each read is awaited, which costs the same for both subjects. */
   readonly awaited: boolean;
 };
 

@@ -40,7 +40,7 @@ class Side implements AsyncDisposable {
     const data = mkdtempSync(join(tmpdir(), "holdfast-processes-"));
     removeOnExit(data);
     const [address, http] = [`127.0.0.1:${port}`, `127.0.0.1:${port + 100}`];
-    // Long leases, so that a busy machine ends none.
+    // Long leases, so that a busy machine does not let them expire.
     const args = ["--id", "n1", "--data", data, "--listen", address, "--http", http];
     const more = ["--memory", "512mb", "--lease-ms", "10000", "--processes", `${processes}`];
     const main = join(home, "dist/src/server/main.js");

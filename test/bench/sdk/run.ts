@@ -24,7 +24,7 @@ import { cpuRatiosOf, type Row, ratiosOf, reportText, targets } from "./report.j
 import type { Load, SubjectKind } from "./subject.js";
 import { benchTls } from "./tls.js";
 
-/** `warmUpMs`: of each row's first run, in which everybody's code is compiled. */
+/** `warmUpMs` is the length of each row's JIT warm-up run. */
 const full = { runs: 7, ms: 2000, warmUpMs: 2000 };
 const quick = { runs: 3, ms: 600, warmUpMs: 1500 };
 /** Ports of the peers, counted from the cluster's first one. */

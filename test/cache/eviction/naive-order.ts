@@ -61,7 +61,7 @@ class Ranking {
     const row = this.#find(key);
     this.#rows = this.#rows.filter((one) => one !== row);
     if (row === undefined || !evicted) return;
-    // The age follows the victim, but never passes an item that stays.
+    // The age rises to the victim's priority, but never above that of a remaining item.
     this.#age = Math.min(row.priority, ...this.#rows.map((one) => one.priority));
   }
 

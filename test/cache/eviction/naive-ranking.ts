@@ -8,7 +8,7 @@ export class NaiveRanking {
   #rows: Row[] = [];
   #clock = 0;
   #age = 0;
-  /** Evictions since the age last rose: after many, newcomers begin above it. */
+  /** Evictions since the age last rose: after many, new items start above it. */
   #left = 0;
 
   constructor(byPriority: boolean) {
@@ -30,7 +30,7 @@ export class NaiveRanking {
     if (row === undefined) return;
     this.#rows = this.#rows.filter((one) => one !== row);
     if (!evicted) return;
-    // The age follows the victim, but never passes an item that stays.
+    // The age rises to the victim's priority, but never above that of a remaining item.
     const age = Math.min(row.priority, ...this.#rows.map((one) => one.priority));
     this.#left = age === this.#age ? this.#left + 1 : 0;
     this.#age = age;

@@ -31,7 +31,7 @@ export class TestItems implements ItemAccess {
     this.#fields.delete(item);
   }
 
-  /** Everything that an order can write. */
+  /** Serializes all metadata that an eviction order can write. */
   text(): string {
     return JSON.stringify([...this.#fields]);
   }

@@ -197,7 +197,7 @@ const history = [
   records["outcome of an increment"],
   records.time,
   { kind: "invalidate-namespace", namespace: 4 },
-  // The first client is forgotten, a second one is silent and a third one active.
+  // The first client is expired, a second one is idle and a third one active.
   { kind: "time", now: 900_000 },
   { kind: "outcome", dedupe: { ...dedupe("STORED"), clientId: "client-2" }, insync: false },
   { kind: "time", now: 900_001 },

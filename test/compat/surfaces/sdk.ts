@@ -29,7 +29,7 @@ class Surface {
   readonly #checker: ts.TypeChecker;
   readonly #own: string;
   readonly #lines = new Set<string>();
-  /** Types that are named without being exported are reached all the same. */
+  /** Referenced types are part of the interface even if they are not exported. */
   readonly #visited = new Set<ts.Symbol>();
   readonly #open: ts.Symbol[] = [];
 

@@ -1,5 +1,5 @@
-// Random commands: plans of plain numbers that are resolved against the state at hand, so that many
-// of them apply, some are a little wrong, and a failing sequence shrinks.
+// Random commands, generated as plain numbers and resolved against the current state. Many are
+// valid, some are slightly invalid, and failing sequences can be shrunk.
 import fc from "fast-check";
 import type { Command } from "../../../src/control/commands/command.js";
 import { firstVersionOf } from "../../../src/control/commands/command.js";

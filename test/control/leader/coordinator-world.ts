@@ -1,5 +1,5 @@
-// A small world for the coordinator's tests: one leader, an instant log, and nodes that heartbeat,
-// catch up, shrink, release and answer as the real ones do, until a test tells them not to.
+// A simulated cluster for coordinator tests: one leader, a log that commits instantly, and fake
+// nodes that follow the protocol unless a test injects a fault.
 import { type Instant, instant } from "../../../src/base/time.js";
 import { applyCommand, initialControlState } from "../../../src/control/commands/apply.js";
 import type {
@@ -62,7 +62,7 @@ export class World {
     [];
   readonly proposed: { readonly at: Instant; readonly command: Command }[] = [];
   readonly divergences: CoordinatorReady["divergences"][number][] = [];
-  /** The voters that the leader would hand the lead to. */
+  /** The voters that the leader would transfer leadership to. */
   readonly successors: NodeId[] = [];
   /** Which nodes vote, the leader first. */
   voters: readonly string[] = [];
@@ -79,7 +79,7 @@ export class World {
   /** Whether a node reaches another one, which the leader may not; by default none does. */
   reaches: (node: FakeNode, other: FakeNode) => boolean = (node, other) =>
     node === other || (node.speaks && other.speaks);
-  /** Whether replicas catch up by themselves. */
+  /** Whether replicas catch up automatically. */
   catchesUp = true;
   #term = 0;
   #leads = false;
@@ -102,7 +102,7 @@ export class World {
     for (let k = 1; k <= count; k++) this.start(`n${k}`);
   }
 
-  /** Lets the cluster have all features of this release. */
+  /** Raises the cluster version to that of this release. */
   upgrade(): void {
     while (this.state.clusterVersion < spokenVersions.newest) {
       this.commit({ kind: "raise-version", to: this.state.clusterVersion + 1, reason: "" });
@@ -134,7 +134,7 @@ export class World {
     return node;
   }
 
-  /** Ends a node as SIGTERM does; returns the replicas that it keeps. */
+  /** Stops a node gracefully, and returns its checkpointed replicas. */
   leave(name: string): SealedReplicas {
     const node = this.node(name);
     node.leaving = true;
@@ -169,7 +169,7 @@ export class World {
     return shard;
   }
 
-  /** The leader begins, or a new one does: one that has just started, unless it has followed. */
+  /** Elects a leader. It is a newly started process unless `hasFollowed` is set. */
   lead({ hasFollowed = false } = {}): void {
     this.#term++;
     this.#leads = true;
@@ -272,7 +272,7 @@ export class World {
       }));
   }
 
-  /** Nodes that would answer for the shard now. */
+  /** Nodes that would serve the shard now. */
   servers(shard: number): string[] {
     return [...this.nodes.values()]
       .filter((node) => node.serves(this.shard(shard), this.state, this.now))

@@ -67,7 +67,7 @@ type Later = { readonly at: number; readonly what: () => void };
 
 export class HostileWorld {
   readonly random: Random;
-  /** Real time, which nobody in the world can read. */
+  /** True time, which simulated processes cannot read. */
   t = 0;
   processes: Process[] = [];
   /** The committed state after each log index. */
@@ -114,7 +114,7 @@ export class HostileWorld {
     for (const process of this.processes) if (process.pausedUntil <= this.t) this.#run(process);
   }
 
-  /** The processes that would answer for a shard at this instant. */
+  /** The processes that would serve a shard at this instant. */
   servers(shard: number): string[] {
     return this.processes.flatMap((process) => {
       const view = this.#stateAt(process.applied);
@@ -124,7 +124,7 @@ export class HostileWorld {
     });
   }
 
-  /** The processes that run and may answer for some shard, and their clocks. */
+  /** The processes that run and may serve some shard, and their clocks. */
   serving(): { readonly node: FakeNode; readonly now: Instant }[] {
     return this.processes.flatMap((process) => {
       const { node } = process;
@@ -160,7 +160,7 @@ export class HostileWorld {
     else process.node.wallShift += random.between(-500, 500);
   }
 
-  /** Cut off, or in one direction only. */
+  /** Partitions a process in one or both directions. */
   #cut(process: Process, until: number): void {
     const how = this.random.between(0, 2);
     if (how !== 0) process.mutedUntil = until;
@@ -252,7 +252,7 @@ export class HostileWorld {
     this.#start(id, dead.node.registration().storeId);
   }
 
-  /** Another process takes the node's name with another disk; the old one does not know. */
+  /** Starts a second process with the same node id and a new disk, unknown to the first. */
   #replace(id: NodeId): void {
     const old = this.processes.find((one) => one.id === id && this.#isPresent(one));
     if (old === undefined || this.processes.length > 6) return;
@@ -323,7 +323,7 @@ export class HostileWorld {
     else this.#append(command, 0, ended);
   }
 
-  /** A round: proves the leader if it led when it began and when a majority answered. */
+  /** A ReadIndex round succeeds if the process was leader both at its start and at the quorum. */
   #readIndex(process: Process, token: number): void {
     const term = process.leads;
     const leads = () => this.#leader === process && term === this.#term;
@@ -382,7 +382,7 @@ export class HostileWorld {
     }
   }
 
-  /** From any process to the log, if there is a leader when it arrives. */
+  /** Submits a command, which is appended if there is a leader when it arrives. */
   #submit(command: Command, basis: number): void {
     this.#after(this.random.between(0, 20), () => this.#append(command, basis));
   }
@@ -413,7 +413,7 @@ export class HostileWorld {
     return instant(process.offset + this.t * process.rate);
   }
 
-  /** Work of a process: waits while it is paused. */
+  /** Schedules a task on a process. It is deferred while the process is paused. */
   #notify(process: Process, delay: number, work: () => void): void {
     this.#after(delay, () => {
       process.inbox.push(work);

@@ -24,7 +24,7 @@ const hotMs = 6000;
 const settledMs = 3000;
 const sampleMs = 250;
 
-/** Samples how busy each process is, as a part of one processor, until it is stopped. */
+/** Samples each process's CPU utilization until it is stopped. */
 function watch(pids: readonly number[]): () => readonly (readonly number[])[] {
   const series: number[][] = pids.map(() => []);
   let before = pids.map(processorUsOfThreads);

@@ -1,6 +1,5 @@
-// `npm run demo:move-in`: a shop of four instances runs on a real Redis. An import follows it, the
-// instances move to a cluster one by one, the import switches, goes back, and the instances return.
-// Does any reader get an outdated value? What do the hit ratio and the database notice?
+// `npm run demo:move-in`: migrates four application instances from a real Redis to a cluster, cuts
+// over, and rolls back. It checks for stale reads, and measures the hit ratio and database load.
 
 import { type ChildProcess, execFile, spawn } from "node:child_process";
 import { setTimeout as delay } from "node:timers/promises";
@@ -104,7 +103,7 @@ class Move {
     return (await importsOf(this.#cluster.client))[0]?.status;
   }
 
-  /** Repeats a verb while it is refused, as an operator would. Returns its milliseconds. */
+  /** Retries a command until it is accepted, and returns its duration in milliseconds. */
   async turn(verb: "switch" | "back"): Promise<number> {
     const startedAt = performance.now();
     for (let tries = 1; ; tries++) {

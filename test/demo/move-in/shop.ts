@@ -50,7 +50,7 @@ export class Shop {
     this.#rows = new Uint32Array(rowCount);
   }
 
-  /** Fills the cache as after a long time: a row is missing if it was last changed, not read. */
+  /** Fills the cache to its steady state: a row is absent if its last access was a write. */
   async warm(redis: Redis): Promise<void> {
     const all = redis.pipeline();
     for (let row = 0; row < this.#rows.length; row++) {

@@ -58,7 +58,7 @@ export async function lateCounters(scene: Scene): Promise<LateCounters> {
           suspect++;
           return;
         }
-        // While a node is replaced, there may be one copy only.
+        // While a node is replaced, there may be only one replica.
         await delay(20);
       }
     }

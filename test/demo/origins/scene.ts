@@ -90,7 +90,7 @@ export class Scene implements AsyncDisposable {
     return scene;
   }
 
-  /** A worker follows the log, and has finished all of it. */
+  /** Waits until a worker has processed the whole WAL. */
   async untilCaughtUp(): Promise<void> {
     const [end] = await this.postgres.sql<{ at: string }>("SELECT pg_current_wal_lsn() AS at");
     for (const startedAt = performance.now(); ; ) {
@@ -126,7 +126,7 @@ export class Scene implements AsyncDisposable {
     });
   }
 
-  /** Cached users that do not show their row now. */
+  /** Cached users that differ from their current row. */
   async outdated(ids: readonly number[]): Promise<number> {
     const result = await this.rows.query<User>("SELECT * FROM users WHERE id = ANY($1)", [ids]);
     const names = new Map(result.rows.map(({ id, name }) => [id, name]));

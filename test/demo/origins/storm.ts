@@ -1,5 +1,5 @@
 // pgbench writes, clients read and write, and workers and nodes are killed at random. An inspector
-// watches: does an old row stay anywhere?
+// checks that no stale row stays cached.
 
 import { spawn } from "node:child_process";
 import { mkdtempSync, writeFileSync } from "node:fs";

@@ -37,7 +37,7 @@ export class ThroughWriters {
   readonly counts = { written: 0, doubtful: 0, refused: 0, read: 0 };
   /** How often writers received each error. */
   readonly errors = new Map<string, number>();
-  /** Values that readers got and must not get. */
+  /** Incorrect values that readers received. */
   readonly wrong: string[] = [];
 
   constructor(scene: Scene) {

@@ -8,7 +8,10 @@ import { allTables, Psql, pages, plainTables, type Shop } from "./shop.js";
 
 const readers = 100;
 const pauseMs = 25;
-/** Reads between two changes. By the clock, a slow machine would do nothing but load results. */
+/**
+ * Reads between two changes. With a time interval instead, a slow machine would do nothing but load
+ * results.
+ */
 const readsPerChange = 500;
 /** While the delay is measured, readers leave the processors some time. */
 const calmPauseMs = 200;
@@ -57,7 +60,7 @@ async function change(shop: Shop, isOver: () => boolean, reads: () => number): P
     }
     const table = plainTables[turn % plainTables.length];
     people[0]?.run(`UPDATE ${table} SET turn = turn + 1 WHERE id <= ${pages}`);
-    // Rows of the next turn come, and those of the last one go with their order.
+    // Inserts the next round's rows. The previous ones are deleted with their order.
     const rows = Array.from({ length: pages }, (_, page) => `(${page + 1}, ${turn}, ${page})`);
     const lines = rows.map((row) => row.replace(")", ", 1)"));
     people[1]?.run(`BEGIN; DELETE FROM orders; INSERT INTO orders VALUES ${rows.join(", ")};
@@ -115,7 +118,7 @@ export type Judged = {
   readonly wrong: number;
 };
 
-/** Reads so often, and counts the results that are too old. */
+/** Reads at least `readsMin` times, and counts stale results. */
 export async function judge(shop: Shop, readsMin: number): Promise<Judged> {
   const floors = new Floors(shop);
   let [reads, wrong] = [0, 0];
@@ -138,7 +141,7 @@ export async function judge(shop: Shop, readsMin: number): Promise<Judged> {
   const changing = change(shop, isOver, () => reads);
   await Promise.all(Array.from({ length: readers }, read));
   floors.isOver = true;
-  // A quiet database leaves the end of its log unwritten for a while.
+  // An idle database delays flushing the end of its WAL.
   const [changes] = await Promise.all([changing, following, shop.postgres.sql(smallChange)]);
   say(`${reads} reads, ${wrong} too old, while psql made ${2 * changes} changes`);
   return { reads, wrong };

@@ -131,7 +131,7 @@ export class Shop implements AsyncDisposable {
       .execute();
   }
 
-  /** Up to where the worker has invalidated everything. */
+  /** The WAL position up to which the worker has invalidated all changes. */
   async position(): Promise<string | undefined> {
     const items = this.cluster.client.namespace(queriesName, { codec: json<string>() });
     return items.get(positionKey(this.#id));

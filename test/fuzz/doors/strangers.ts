@@ -16,7 +16,7 @@ type Visit = {
   readonly port: number;
   readonly tls: ConnectionOptions | undefined;
   readonly bytes: Buffer;
-  /** Stays longer, and leaves all answers unread. */
+  /** Stays connected for longer, and never reads its responses. */
   readonly isDeaf?: boolean;
 };
 

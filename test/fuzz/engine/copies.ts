@@ -28,7 +28,7 @@ export class Copies {
   readonly isPrompt: boolean;
   #primary: Copy;
   #backup: Copy;
-  /** The node without a whole replica. */
+  /** The node without a complete replica. */
   #spare: FuzzNode;
   #joining: Joining | undefined;
   #epoch = 0;
@@ -78,7 +78,7 @@ export class Copies {
     if (this.isPrompt) this.backup.sweep(this.last as Sequence, 0);
     const sequence = ++this.last as Sequence;
     const now = this.now as ShardTime;
-    // Each replica takes the fast path for other records.
+    // The replicas take the fast path for different records.
     const plain = asReceived(sequence, now, record);
     this.primary.apply(sequence, sequence % 2 === 0 ? plain : record, now);
     const other = sequence % 3 === 0 ? asReceived(sequence, now, record) : record;
@@ -89,7 +89,7 @@ export class Copies {
     return sequence;
   }
 
-  /** Begins a third replica, takes it a chunk further, or decides what becomes of a whole one. */
+  /** Starts a third replica, sends it the next chunk, or keeps or drops it once it is complete. */
   join(): void {
     const joining = this.#joining;
     if (joining === undefined) {
@@ -139,7 +139,7 @@ export class Copies {
     return items;
   }
 
-  /** Every whole replica is equal to the primary. */
+  /** Asserts that every complete replica equals the primary. */
   compare(): void {
     const now = this.now as ShardTime;
     const digest = this.primary.digest(now);

@@ -24,7 +24,6 @@ const limits: FuzzLimits = {
 /** Free pages that an engine without items may keep. */
 const sparePages = 4;
 
-/** A seed's world. */
 export class Episode {
   readonly #random: Random;
   readonly #swarm: Swarm;

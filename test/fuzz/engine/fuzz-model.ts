@@ -28,7 +28,7 @@ export type FuzzLimits = {
   readonly dedupe: ConstructorParameters<typeof NaiveDedupe>[0];
 };
 
-/** An item and the record that killed it. */
+/** An item and the record that invalidated it. */
 export type DeadItem = NaiveItem & { readonly killedAt: number };
 
 /** The hash of a key, which decides what deletes it shares a stamp with. */
@@ -182,7 +182,7 @@ export class FuzzModel implements RuledModel {
   }
 }
 
-/** Whether a read at this time misses an item for its age. */
+/** Whether a read at this time finds the item expired. */
 function isExpired(item: Pick<NaiveItem, "expiresAt">, now: number): boolean {
   return item.expiresAt !== 0 && item.expiresAt <= now;
 }

@@ -147,7 +147,7 @@ export class FuzzShard {
       const records = evaluation.kind === "apply" ? evaluation.records : [];
       const lastOf = (all: readonly DataRecord[]) => all.slice(-1).map(recordHash).join();
       same("the record of the short cut", lastOf(plain), lastOf(records));
-      // Each search for expired items goes on from the last, so the two may find other victims.
+      // Each expiry scan resumes where the last one stopped, so the two may pick different victims.
       const put = expected.kind === "apply" ? expected.put : undefined;
       if (put !== undefined) this.#judge.victims(put, plain.slice(0, -1));
       same("whether the short cut evicts", plain.length > 1, records.length > 1);
@@ -169,7 +169,7 @@ export class FuzzShard {
   /** Logs a record and lets the model do the same. */
   #apply(record: DataRecord): void {
     const { model } = this;
-    // The request's buffers are still as they were: text first, then whatever the stores do.
+    // Decode the key first, before the stores can modify the request's buffers.
     const key = "key" in record ? text(record.key) : "";
     const put = record.kind === "set" ? itemOf(record) : undefined;
     const at = this.copies.log(record);

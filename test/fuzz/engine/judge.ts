@@ -11,7 +11,7 @@ import type { FuzzModel, FuzzNamespace } from "./fuzz-model.js";
 
 type Put = Omit<NaiveItem, "version">;
 
-/** Judges what a set does to a namespace's budget. */
+/** Checks the effect of a set on a namespace's budget. */
 export class Judge {
   readonly #model: FuzzModel;
   readonly #copies: Copies;
@@ -23,14 +23,14 @@ export class Judge {
     this.#copies = copies;
   }
 
-  /** A store holds at least the living items, and at most those and the dead. */
+  /** A store's size is at least that of the live items, and at most that of live and dead ones. */
   bytes({ namespace, name, bytes }: NamespaceStats): void {
     const modelBytes = this.#model.bytesOf(namespace);
     check(`${name} holds its living`, bytes >= modelBytes.alive);
     check(`${name} holds nothing else but the dead`, bytes <= modelBytes.alive + modelBytes.dead);
   }
 
-  /** Where nothing may be evicted, dead items that are not yet freed may stand in the way. */
+  /** Without eviction, dead items that are not yet freed may cause a rejection. */
   refusal(put: Put | undefined): void {
     if (put === undefined) throw new Error("no room for what takes none");
     if (this.#copies.isStarved) return;
@@ -59,7 +59,7 @@ export class Judge {
       bytes -= naiveFootprint(replaced);
       items--;
     }
-    // Whether a dead one was still there to be replaced is not known.
+    // The model cannot know whether the replaced dead item was already freed.
     const isSure = replaced !== undefined || !model.dead.has(nameOf(put.key));
     for (const record of victims) {
       if (record.kind !== "evict") throw new Error(`a ${record.kind} record before a set`);
@@ -81,7 +81,7 @@ export class Judge {
     for (const store of [this.#copies.primary, ...stores]) {
       const stats = store.stats().find((one) => one.namespace === id);
       if (stats === undefined) throw new Error("a namespace that takes items has stats");
-      // The surplus of a share that shrank need not all leave with one write.
+      // After a budget shrinks, one write need not evict the whole surplus.
       const before = this.#before.get(store);
       const bytesMax = Math.max(namespace.shareBytes, before?.bytes ?? 0);
       check(`${stats.bytes} B fit ${bytesMax} B`, stats.bytes <= bytesMax);
@@ -105,7 +105,7 @@ export function judgeEvaluation(
 ): void {
   const isIdentified = "identity" in request && request.identity !== undefined;
   if (expected.kind === "answer" && expected.status !== "REPEATED" && isIdentified) {
-    // Remembered for retries, by a record of its own.
+    // The result is logged in its own record, to deduplicate retries.
     same("what is done", evaluation.kind, "apply");
     if (evaluation.kind !== "apply") return;
     same("the record's kind", evaluation.records.map((record) => record.kind).join(), "outcome");
@@ -120,7 +120,7 @@ export function judgeEvaluation(
     same("the status", evaluation.status, expected.status);
     same("the version", evaluation.version, expected.version);
   } else if (evaluation.kind === "apply" && expected.kind === "apply") {
-    // Whether a namespace has nothing but dead items is not known.
+    // The model cannot know whether a namespace contains only dead items.
     if (request.kind !== "invalidate") same("existed", evaluation.existed, expected.existed);
     same("insync", evaluation.insync, expected.insync);
     same("the status", evaluation.outcome.status, expected.outcome.status);

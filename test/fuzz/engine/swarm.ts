@@ -31,7 +31,6 @@ const weights = {
   starve: 2,
 };
 
-/** A kind of step. */
 export type StepKind = keyof typeof weights;
 
 /** The steps of an episode, and how often each comes. */

@@ -134,7 +134,7 @@ export async function startNode(
   return node;
 }
 
-/** The same stream, which is in the set while it is open. */
+/** Tracks the stream in `open` until it closes. */
 function counted(stream: FrameStream, open: Set<FrameStream>): FrameStream {
   open.add(stream);
   return {

@@ -81,7 +81,7 @@ export async function firstDifference(
   const [redis, holdfast] = await servers.open(episode);
   const run = async (server: Connection, step: Step): Promise<Reply[]> => {
     const replies = await execute(server, step, episode.protocol);
-    // Each server pops other members. Both get theirs back, and a dump shows if they were members.
+    // The servers pop different members. Both are re-added, and a dump verifies that they existed.
     const last = step.commands.at(-1) ?? [];
     const popped = nameOf(last) === "SPOP" ? textsOf(replies.at(-1)) : [];
     if (popped.length > 0) await server.send([["SADD", last[1] ?? "", ...popped]]);

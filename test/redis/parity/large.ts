@@ -4,7 +4,7 @@ import { Random } from "../../../src/base/random.js";
 
 type Maker = (random: Random) => string;
 
-/** Numbers with few digits, so that many requests meet the same element. */
+/** Numbers with few digits, so that many requests hit the same element. */
 const name = (random: Random) => `member:${random.between(0, 700)}`;
 const score = (random: Random) => `${random.between(-40, 40) / 4}`;
 const index = (random: Random) => `${random.between(-900, 900)}`;

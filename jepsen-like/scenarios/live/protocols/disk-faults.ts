@@ -51,7 +51,7 @@ export const diskFaults = {
   "full-disk": async (context) => {
     const { cluster, round, primary, bites } = context;
     const outcome = impair(someReplica(context), { freeBytes: 2 ** 20 }, 10_000);
-    // A node looks at the free space only every few megabytes.
+    // A node checks the free space only every few megabytes.
     const client = round.client({ protocol: "proxy", node: primary.id, namespace: "jobs" });
     const key = round.key("ballast");
     for (let at = 0; at < 20; at++) await client.call("SET", key, sized(String(at), 250_000));

@@ -1,5 +1,5 @@
-// Load faults of the protocol scenario. A narrow link is the bottleneck, since its capacity is the
-// same on every machine, and exceeding it costs little CPU.
+// Load faults of the protocol scenario. A throttled link is the bottleneck, since its capacity is
+// the same on every machine, and exceeding it costs little CPU.
 
 import { type DemandOptions, prepareDemand } from "../../../protocols/workloads/demand.js";
 import type { LiveNode } from "../../../world/live/live-node.js";
@@ -31,7 +31,7 @@ export const loadFaults = {
   },
 } as const satisfies Record<string, Fault>;
 
-/** Narrows the primary's link to `peer`, and starts the demand. */
+/** Throttles the primary's link to `peer`, and starts the demand. */
 async function apply(
   { cluster, round, primary, bites }: FaultContext,
   peer: LiveNode | "clients",

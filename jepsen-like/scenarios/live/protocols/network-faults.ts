@@ -1,5 +1,5 @@
-// Network faults of the protocol scenario: delays around timeouts, narrow links, reset connections
-// and partitions.
+// Network faults of the protocol scenario: delays around timeouts, throttled links, reset
+// connections and partitions.
 
 import { setTimeout as delay } from "node:timers/promises";
 import { isolate, oneWay, shape } from "../link-nemeses.js";

@@ -1,5 +1,6 @@
 // A simulated application with `fallback` clusters: the SDK's failover state machine on simulated
-// I/O. It caches rows of the database, and reports each read with the row that it may not precede.
+// I/O. It caches rows of the database, and reports each read with the oldest row that it may
+// return.
 
 import { fromUtf8, utf8 } from "../../../../src/base/bytes.js";
 import type { DataReply, DataRequest } from "../../../../src/model/data-request.js";
