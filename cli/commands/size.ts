@@ -2,7 +2,7 @@
 // without contacting a cluster.
 
 import { type Command, InvalidArgumentError } from "commander";
-import { firstShardsFor } from "../../src/model/first-shards.js";
+import { defaultShardCount } from "../../src/model/first-shards.js";
 import { limits } from "../../src/model/limits.js";
 import { UsageError } from "../exit-code.js";
 import { bytesText, propertyTable, sizeText, table } from "../output/table.js";
@@ -71,7 +71,7 @@ function check({ valueBytes, keyBytes, memory, survive, regions, copies }: Flags
  */
 function shardsFor(regions: ClusterSize["regions"]): number {
   const nodes = Math.max(...regions.map((region) => region.nodes));
-  return Math.max(firstShardsFor(nodes), 2 ** Math.ceil(Math.log2(4 * nodes)));
+  return Math.max(defaultShardCount(nodes), 2 ** Math.ceil(Math.log2(4 * nodes)));
 }
 
 function textOf({ itemBytes, maxBytes, regions, needsWitness }: ClusterSize): string {

@@ -2,7 +2,7 @@
 // the exit code, for scripts and container health checks.
 
 import type { Command } from "commander";
-import { itemsPart, poolPart } from "../../src/model/memory/room.js";
+import { itemsFraction, poolFraction } from "../../src/model/memory/room.js";
 import { remedyFor } from "../../src/model/redis-rejections.js";
 import { slowNodeProblems } from "../../src/model/slow-nodes.js";
 import { CacheError, type ClusterStatus } from "../../src/sdk/index.js";
@@ -106,12 +106,12 @@ function memoryText({ nodes, itemBytes }: ClusterStatus): [string, string][] {
   const total = nodes.reduce((sum, { pid, memoryBytes }) => sum + (pid ? memoryBytes : 0), 0);
   if (!itemBytes || total === 0) return [];
   const used = itemBytes / total;
-  const free = Math.max(0, itemsPart * poolPart - used);
+  const free = Math.max(0, itemsFraction * poolFraction - used);
   const percent = (part: number): string => `${Math.round(100 * Math.max(0, part))}%`;
-  const grants = `${percent(itemsPart - used - free)} for writes in flight`;
+  const grants = `${percent(itemsFraction - used - free)} for writes in flight`;
   return [
     ["memory", `${sizeText(total)}: ${percent(used)} items, ${percent(free)} free on some nodes`],
-    ["reserved", `${percent(1 - itemsPart)} for fragmentation, ${grants}`],
+    ["reserved", `${percent(1 - itemsFraction)} for fragmentation, ${grants}`],
   ];
 }
 

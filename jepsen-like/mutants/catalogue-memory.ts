@@ -32,7 +32,7 @@ export const memoryMutants: readonly Mutant[] = [
     name: "lower-limit-counts-at-once",
     rule: "§C2 a lower limit frees room only once it is confirmed",
     at: "lower-limit-is-confirmed",
-    change: valued("inForce.slice(-1)"),
+    change: valued("outstanding.slice(-1)"),
     test: "test/cache/budget/room-plan.test.ts",
   },
   {
@@ -71,7 +71,7 @@ export const memoryMutants: readonly Mutant[] = [
     name: "largest-primary-pays",
     rule: "§C2 the primary with the most cold data evicts",
     at: "cold-primary-pays",
-    change: valued("sum(paying, ({ bytes }) => bytes)"),
+    change: valued("sum(donating, ({ bytes }) => bytes)"),
     scenarios: ["hot-tag-beside-a-flood"],
     seedsMax: 3,
   },

@@ -254,7 +254,7 @@ export const raftMutants: readonly Mutant[] = [
     name: "beginning-is-forgotten",
     rule: "§3 R10",
     at: "beginning-is-durable",
-    change: replaced("beginningBatch", "firstBatch"),
+    change: replaced("groupStartBatch", "firstBatch"),
     test: "test/driver/raft/bootstrap-driver.test.ts",
   },
   {

@@ -87,7 +87,7 @@ export const redisMutants: readonly Mutant[] = [
     name: "resent-pop-waits-twice",
     rule: "§16 a resent blocking operation replaces its earlier attempt",
     at: "resent-waiter-replaces-original",
-    change: valued("this.#returning"),
+    change: valued("this.#retrying"),
     scenarios: ["forward-resent-while-blocked"],
     seedsMax: 3,
   },

@@ -16,7 +16,7 @@ export const replicaReadMutants: readonly Mutant[] = [
     name: "bounded-age-from-the-answer",
     rule: "§9 the age counts from before the copy asked",
     at: "age-from-question",
-    change: replaced("requestedAt", "this.#present()"),
+    change: replaced("requestedAt", "this.#readClocks()"),
     scenarios: ["bounded-read-asked-before"],
     seedsMax: 3,
   },

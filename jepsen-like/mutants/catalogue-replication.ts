@@ -28,7 +28,7 @@ const inSyncSet: readonly Mutant[] = [
     name: "in-sync-addition-before-caught-up",
     rule: "§5 in-sync set: a copy is proposed once it acked what was last when it began to count",
     at: "in-sync-when-caught-up",
-    change: replaced("bar", "0"),
+    change: replaced("requiredSequence", "0"),
     scenarios: ["replication-addition-behind"],
     seedsMax: 10,
   },

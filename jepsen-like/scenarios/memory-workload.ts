@@ -60,7 +60,7 @@ export class MemoryLoad {
     demand(outcome === "ok", "I22", () => `a write to the healed cache ended: ${outcome}`);
     for (const { id, running } of cluster.nodes.values()) {
       for (const { shard, replica } of running?.driver.copies() ?? []) {
-        demand(!replica.lacksRoom, "I41", () => `${id} has no memory for shard ${shard}`);
+        demand(!replica.isOutOfMemory, "I41", () => `${id} has no memory for shard ${shard}`);
       }
     }
   }

@@ -39,7 +39,7 @@ export function takeLargeBuffer(min: number): ArrayBuffer {
 }
 
 /** Takes back a buffer that nothing refers to any more. Small ones are left to the collector. */
-export function giveLargeBuffer(buffer: ArrayBufferLike): void {
+export function releaseLargeBuffer(buffer: ArrayBufferLike): void {
   if (buffer.byteLength <= largeBufferBytes || !(buffer instanceof ArrayBuffer)) return;
   if (host === undefined) return;
   spares.push({ bytes: buffer.byteLength, buffer: host.keep(buffer) });

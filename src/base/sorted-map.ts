@@ -101,7 +101,7 @@ export class SortedMap<K extends string | number, V> implements ReadonlyMap<K, V
   }
 
   /** The entries that `other` lacks or has with another value. Skips shared parts. */
-  *unlike(other: SortedMap<K, V>): Generator<[K, V], undefined> {
+  *changedFrom(other: SortedMap<K, V>): Generator<[K, V], undefined> {
     const shared = new Set(other.#parts);
     for (const part of this.#parts) {
       if (shared.has(part)) continue;

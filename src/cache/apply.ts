@@ -136,9 +136,9 @@ export function applyRecord(state: ShardState, record: DataRecord, context: Appl
 }
 
 function applyTime(state: ShardState, now: ShardTime, sequence: Sequence): void {
-  state.expirations.pass(sequence, now);
-  state.dedupe.pass(now);
-  state.leases.pass(now);
+  state.expirations.advance(sequence, now);
+  state.dedupe.advance(now);
+  state.leases.advance(now);
 }
 
 function applyEvict(state: ShardState, record: EvictRecord, { now }: ApplyContext): void {
@@ -209,7 +209,7 @@ function applyLease(
 ): void {
   if (record.kind === "leases-end") leases.clear();
   else if (record.kind === "lease-end") leases.end(record.hash);
-  else leases.give(record.hash, { stamp, from: record.from, until: record.until });
+  else leases.grant(record.hash, { stamp, from: record.from, until: record.until });
 }
 
 function applyConfig(state: ShardState, record: ConfigRecord, sequence: Sequence): void {
@@ -219,7 +219,7 @@ function applyConfig(state: ShardState, record: ConfigRecord, sequence: Sequence
   if (leftover !== undefined && leftover.droppedAt !== 0) state.forget(leftover);
   namespaces.configure({ id, ...settings }, { sequence, counts });
   const used = namespaces.get(id);
-  if (used !== undefined) state.suspects.add(used);
+  if (used !== undefined) state.watchlist.add(used);
 }
 
 function applyDrop(state: ShardState, { namespace: id }: DropRecord, sequence: Sequence): void {
@@ -248,9 +248,9 @@ function applyGroup(state: ShardState, record: GroupRecord, context: ApplyContex
   for (const one of changes) if (one.kind === "set") sets.push({ key: one.key, item: one });
   if (sets.length > written.length) state.own(used);
   const { memory } = state;
-  const hasRoom = record.isOwned === true && memory.hasRoomForAll(sets, sequence);
+  const hasRoom = record.isOwned === true && memory.hasReservedAll(sets, sequence);
   // ⚑ group-fits-whole
-  if (!hasRoom && !memory.keepRoomForAll(sets, sequence)) throw memory.groupTooLarge(sets.length);
+  if (!hasRoom && !memory.reserveAll(sets, sequence)) throw memory.groupTooLarge(sets.length);
   if (inPlace.length > 0) editInPlace(state, used, inPlace, sequence);
   // ⚑ step-is-remembered
   if (dedupe !== undefined) state.dedupe.record(dedupe, sequence, insync, result?.slice());
@@ -258,11 +258,11 @@ function applyGroup(state: ShardState, record: GroupRecord, context: ApplyContex
     deferGroup(state, used, { record, written, sets, ...context });
     return;
   }
-  const { asked } = state;
+  const { hasEvaluated } = state;
   for (const change of changes) {
     const { kind, key } = change;
     if (kind === "set") {
-      state.asked = asked;
+      state.hasEvaluated = hasEvaluated;
       putItem(state, used, change, context);
     } else if (kind === "touch") {
       const { expiresAt } = change;
@@ -319,14 +319,14 @@ function applyClean(state: ShardState, record: CleanRecord, sequence: Sequence):
     if (row === undefined || item === none) continue;
     const namespace = state.ownerOf(item);
     // ⚑ killed-while-dirty
-    if (isDropped || row.isGone || row.isKilled || namespace.killOf(item) !== 0) {
+    if (isDropped || row.isGone || row.isKilled || namespace.invalidatedBy(item) !== 0) {
       endLoads(state, { namespace: id, key }, sequence);
       state.take(item, false);
     } else if (row.expiresAt !== 0) state.touch(namespace, item, row.expiresAt);
   }
   // Dirty items may have kept the namespace over a reduced budget.
   const used = state.used(id);
-  if (used !== undefined) state.suspects.add(used);
+  if (used !== undefined) state.watchlist.add(used);
 }
 
 function applyDelete(
@@ -338,7 +338,8 @@ function applyDelete(
   const item = presentItem(state, record.namespace, record.key);
   if (item !== none) state.announce(item, cause, now);
   // ⚑ dirty-survives-invalidation
-  if (state.dirty.has(record.namespace, record.key)) state.dirty.kill(record.namespace, record.key);
+  if (state.dirty.has(record.namespace, record.key))
+    state.dirty.invalidate(record.namespace, record.key);
   else if (item !== none) state.take(item, false);
   const hash = hashOf(record.namespace, record.key);
   state.keyStamps.raise(hash, sequence);

@@ -4,7 +4,7 @@ import { assert } from "../base/assert.js";
 import { nextAllowance } from "../compat/allowances.js";
 import { spokenVersions } from "../model/cluster-version.js";
 import type { NamespaceId, Sequence, ShardId, ShardTime } from "../model/ids.js";
-import { itemsPart } from "../model/memory/room.js";
+import { itemsFraction } from "../model/memory/room.js";
 import { defaultNamespaceConfig } from "../model/namespace-config.js";
 import type { CacheEngine, ShardStore } from "../model/shard-store.js";
 import type { StepProgram } from "../model/step.js";
@@ -74,7 +74,7 @@ export function createCacheEngine(options: CacheEngineOptions = {}): CacheEngine
       stores.delete(shard);
       memory.copies = stores.size;
     },
-    speak(version) {
+    setClusterVersion(version) {
       if (version === rules.clusterVersion) return;
       rules.clusterVersion = version;
       for (const store of stores.values()) store.followRules();
@@ -82,9 +82,9 @@ export function createCacheEngine(options: CacheEngineOptions = {}): CacheEngine
     boundRenewals: (linkLagMs) => void Object.assign(rules, { linkLagMs }),
     listen: (listener) => void Object.assign(rules, { listener }),
     get isCrowded() {
-      return memory.budgets.crowded.size > 0;
+      return memory.budgets.overBudget.size > 0;
     },
-    endCrowding: () => memory.budgets.settle(),
+    finishEviction: () => memory.budgets.settle(),
     reassign: (change, areReplicasAwaited) =>
       memory.budgets.reassign(change, (id) => spareOf(stores, id, areReplicasAwaited)),
     endOverdrafts: () => memory.budgets.endOverdrafts(),
@@ -117,9 +117,9 @@ function memoryControls(memory: NodeMemory, stores: Stores) {
     unevictableRatio: () => memory.budgets.unevictableRatio(),
     setPool: (weights) => memory.budgets.setPool(weights),
     capacity(passedMs, memoryBytes) {
-      const capacity = Math.floor(Math.min(memory.bytesMax(true), memoryBytes * itemsPart));
+      const capacity = Math.floor(Math.min(memory.bytesMax(true), memoryBytes * itemsFraction));
       memory.heat.sizeFor(capacity);
-      memory.heat.pass(passedMs);
+      memory.heat.advance(passedMs);
       return capacity;
     },
     allowance(isRoomAwaited) {

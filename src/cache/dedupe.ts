@@ -38,7 +38,7 @@ type Session = {
    * The start of the idle period: the time of the first TIME record after the session's last
    * mutation, if any.
    */
-  silentSince: ShardTime | undefined;
+  idleSince: ShardTime | undefined;
   readonly rows: OutcomeRows;
   /** Its neighbours in the order of the last mutation. */
   older: Session | undefined;
@@ -95,7 +95,7 @@ export class DedupeTable {
       this.#unlink(session);
       this.#append(session);
     }
-    session.silentSince = undefined;
+    session.idleSince = undefined;
     session.highest = Math.max(session.highest, requestSeq);
     if (ackedUpTo > session.floor) {
       // ⚑ acked-leaves-floor
@@ -115,23 +115,23 @@ export class DedupeTable {
   /** Whether a TIME record is needed, to expire a session or to start its idle period. */
   due(now: ShardTime): boolean {
     if (this.#oldest === undefined) return false;
-    const { silentSince } = this.#oldest;
-    if (silentSince === undefined) this.#awaitedSince ??= now;
-    return (silentSince ?? this.#awaitedSince ?? now) + this.#limits.sessionMs <= now;
+    const { idleSince } = this.#oldest;
+    if (idleSince === undefined) this.#awaitedSince ??= now;
+    return (idleSince ?? this.#awaitedSince ?? now) + this.#limits.sessionMs <= now;
   }
 
   /**
    * Applies a TIME record: starts the idle period of recent sessions, and expires long-idle ones.
    */
-  pass(now: ShardTime): void {
+  advance(now: ShardTime): void {
     let recent = this.#newest;
-    for (; recent !== undefined && recent.silentSince === undefined; recent = recent.older) {
-      recent.silentSince = now;
+    for (; recent !== undefined && recent.idleSince === undefined; recent = recent.older) {
+      recent.idleSince = now;
     }
     this.#awaitedSince = undefined;
     // Sessions are ordered by last activity, so stop at the first that has not expired.
     for (let oldest = this.#oldest; oldest !== undefined; oldest = this.#oldest) {
-      if ((oldest.silentSince ?? now) + this.#limits.sessionMs > now) break;
+      if ((oldest.idleSince ?? now) + this.#limits.sessionMs > now) break;
       this.#forget(oldest);
     }
   }
@@ -191,7 +191,7 @@ export class DedupeTable {
   encode(writer: Writer): void {
     writer.list([...this.#inOrder()], (to, session) => {
       to.string(session.client).varint(session.floor).varint(session.highest);
-      to.optional(session.silentSince, (out, time) => out.f64(time));
+      to.optional(session.idleSince, (out, time) => out.f64(time));
       to.list([...session.rows.entries()], (out, [seq, row]) => {
         out.varint(seq).varint(row.version).bool(row.insync);
         encodeMutationOutcome(out, row.outcome);
@@ -277,7 +277,7 @@ function newSession(client: string, floor: number, highest: number): Session {
     client,
     floor,
     highest,
-    silentSince: undefined,
+    idleSince: undefined,
     rows,
     older: undefined,
     newer: undefined,
@@ -286,9 +286,9 @@ function newSession(client: string, floor: number, highest: number): Session {
 
 function decodeSession(reader: Reader): Session {
   const session = newSession(reader.string(), reader.varint(), reader.varint());
-  session.silentSince = reader.optional((from) => shardTime(from.f64()));
-  if (session.silentSince !== undefined && !Number.isFinite(session.silentSince)) {
-    throw new DecodeError(`invalid timestamp in a deduplication record: ${session.silentSince}`);
+  session.idleSince = reader.optional((from) => shardTime(from.f64()));
+  if (session.idleSince !== undefined && !Number.isFinite(session.idleSince)) {
+    throw new DecodeError(`invalid timestamp in a deduplication record: ${session.idleSince}`);
   }
   reader.list((from) => {
     const seq = from.varint();

@@ -99,7 +99,7 @@ export class DirtyItems {
   }
 
   /** Marks a dirty item as invalidated. */
-  kill(id: NamespaceId, key: Uint8Array): void {
+  invalidate(id: NamespaceId, key: Uint8Array): void {
     const row = this.get(id, key);
     if (row !== undefined) this.note(id, { ...row, isKilled: true });
   }

@@ -127,7 +127,7 @@ export function deferGroup(state: ShardState, namespace: Namespace, group: Group
   const deferred = new DeferredWrites(pending, { room, uncounted, isTagged, write, onDone });
   state.deferred = deferred;
   state.memory.deferred.add(deferred);
-  state.asked = false;
+  state.hasEvaluated = false;
 }
 
 /** Indexes count the record's changes, then its written pages, then its removed ones. */
@@ -137,12 +137,12 @@ function writerOf(
   { record: { changes }, written, sequence, now }: Group,
   removed: readonly { readonly key: Uint8Array }[],
 ): (index: number) => number {
-  const wasRequested = state.asked;
+  const wasRequested = state.hasEvaluated;
   const put = (key: Uint8Array, item: NewItem["item"]): number => {
-    const { asked } = state;
-    state.asked = wasRequested;
+    const { hasEvaluated } = state;
+    state.hasEvaluated = wasRequested;
     state.put(namespace, key, item, sequence, now);
-    state.asked = asked;
+    state.hasEvaluated = hasEvaluated;
     return item.value.length;
   };
   const change = (one: GroupChange): number => {

@@ -32,7 +32,7 @@ export class LoadLeases {
   /** @param max the lease limit, beyond which the oldest is dropped */
   constructor(max: number, rows: LeaseRows = []) {
     this.#max = max;
-    for (const [hash, row] of rows) this.give(hash, row);
+    for (const [hash, row] of rows) this.grant(hash, row);
   }
 
   get size(): number {
@@ -50,7 +50,7 @@ export class LoadLeases {
     return false;
   }
 
-  give(hash: number, row: LeaseRow): void {
+  grant(hash: number, row: LeaseRow): void {
     // Deleted first, so that the map stays in order.
     this.#rows.delete(hash);
     if (this.#rows.size >= this.#max) this.#dropOldest();
@@ -66,7 +66,7 @@ export class LoadLeases {
   }
 
   /** Applies a TIME record: drops leases that expired long ago, so that dead callers leave none. */
-  pass(now: ShardTime): void {
+  advance(now: ShardTime): void {
     for (const [hash, { until }] of this.#rows) {
       if (until + limits.loadLeaseMsMax > now) return;
       this.#rows.delete(hash);

@@ -41,8 +41,8 @@ export function mergeInto(
   );
   const sources = parts.map((part) => {
     part.state.successorFor = () => (merged.waitingItems === undefined ? undefined : merged);
-    const give = (item: Handle) => (moveItem(item, part, merged) ? merged : undefined);
-    return { state: part.state, give };
+    const transfer = (item: Handle) => (moveItem(item, part, merged) ? merged : undefined);
+    return { state: part.state, transfer };
   });
   return new WaitingItems(sources, [{ state: merged, part: 1 }]);
 }
@@ -77,7 +77,7 @@ function dirtyItemsOf({ state, behindMs }: MergedState): DirtyItems {
     const namespace = state.used(id);
     const item = namespace === undefined ? none : state.find(namespace, key);
     if (namespace === undefined || item === none) return false;
-    return namespace.killOf(item) !== 0 || namespace.softenedBy(item) !== undefined;
+    return namespace.invalidatedBy(item) !== 0 || namespace.softenedBy(item) !== undefined;
   };
   const shifted = namespaces.map(({ id, rows }) => ({
     id,
@@ -102,7 +102,7 @@ function moveItem(item: Handle, { state, behindMs }: MergedState, merged: ShardS
     state.take(item, false);
     return false;
   }
-  return state.give(item, merged, true, { behindMs, expiresAt: later(expiresAt, behindMs) });
+  return state.transfer(item, merged, true, { behindMs, expiresAt: later(expiresAt, behindMs) });
 }
 
 /** When an item expires, or became stale; undefined if it is dead. */

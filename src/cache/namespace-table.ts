@@ -198,7 +198,7 @@ export class NamespaceTable {
   /** Drops a used namespace. Its items stay until they are freed. */
   retire(used: Namespace): void {
     this.#leaveBudget(used);
-    this.unname(used.settings);
+    this.removeName(used.settings);
   }
 
   /** Removes a namespace whose items are gone. */
@@ -209,7 +209,7 @@ export class NamespaceTable {
     this.#forgetIdle(id);
     this.#used.delete(id);
     this.#recent = undefined;
-    if (view !== undefined) this.unname(view);
+    if (view !== undefined) this.removeName(view);
   }
 
   clear(): void {
@@ -228,9 +228,10 @@ export class NamespaceTable {
   }
 
   /** Also takes over the other shard's counters. */
-  countOn(from: NamespaceTable): void {
+  inheritCounters(from: NamespaceTable): void {
     for (const [id, idle] of from.#idle) this.#idle.set(id, idle);
-    for (const namespace of this.#used.values()) namespace.countOn(from.#used.get(namespace.id));
+    for (const namespace of this.#used.values())
+      namespace.inheritCounters(from.#used.get(namespace.id));
   }
 
   /** Completes a replacement of all namespaces, and reduces the unused ones to their configs. */
@@ -244,7 +245,7 @@ export class NamespaceTable {
       this.#used.delete(id);
       this.#idle.set(id, { view: settings, all: stamps.all, invalidations });
     }
-    this.nameAll();
+    this.rebuildNames();
   }
 
   /** Limits all namespaces to this fraction of their shares. */
@@ -257,17 +258,17 @@ export class NamespaceTable {
   }
 
   /** Rebuilds the table of names. */
-  nameAll(): void {
+  rebuildNames(): void {
     this.#byName.clear();
     this.#hasDuplicateNames = false;
     for (const view of this.views()) this.#name(view);
   }
 
   /** Removes a dropped namespace's name, which may now belong to another one. */
-  unname(view: ResolvedNamespace): void {
+  removeName(view: ResolvedNamespace): void {
     if (this.#byName.get(view.name)?.id !== view.id) return;
     this.#byName.delete(view.name);
-    if (this.#hasDuplicateNames) this.nameAll();
+    if (this.#hasDuplicateNames) this.rebuildNames();
   }
 
   #budgets() {
@@ -290,7 +291,7 @@ export class NamespaceTable {
 
   #leaveBudget(used: Namespace): void {
     const { budget } = used;
-    if (!budget.isCommon) return;
+    if (!budget.isShared) return;
     used.moveTo(new Budget(used.id, false));
     this.#budgets().release(budget, used.config.maxItems > 0);
   }

@@ -35,7 +35,7 @@ import type { TagStamps } from "./tags/tag-stamps.js";
  * budget is filled. Updating it costs more than the rest of a get, and no eviction is imminent.
  */
 const sampledItemsMin = 128;
-const underusedPart = 1 / 4;
+const underusedFraction = 1 / 4;
 const sampledPolicies: ReadonlySet<EvictionPolicy> = new Set(["adaptive", "none"]);
 
 /** Above the size of any lock, even with a full queue. Larger values are not inspected. */
@@ -68,7 +68,7 @@ export class Namespace {
   /** The owner id of its items' pages. */
   pageOwner = 0;
   /** Whether the shard must check this namespace for exceeding its share. */
-  isSuspect = false;
+  mayBeOverBudget = false;
   /** The replica that it belongs to. */
   readonly host: Host;
   readonly #memory: NodeMemory;
@@ -100,7 +100,7 @@ export class Namespace {
   /** The total footprint. */
   bytes = 0;
   /** The size of items without a TTL, and the estimated size of recently read items. */
-  lastingBytes = 0;
+  persistentBytes = 0;
   hotBytes = 0;
   readonly large = new LargeSizes();
   /** Counters since the replica was opened. Present contents are counted separately. */
@@ -158,7 +158,7 @@ export class Namespace {
 
   evictableBytes(): number {
     if (!this.evicts) return 0;
-    const pinned = this.isVolatile ? this.lastingBytes : this.host.dirty.sizeOf(this.id).bytes;
+    const pinned = this.isVolatile ? this.persistentBytes : this.host.dirty.sizeOf(this.id).bytes;
     return Math.max(0, this.heldBytes() - pinned);
   }
 
@@ -208,7 +208,7 @@ export class Namespace {
     const { order } = this;
     const shares = this.#leads;
     if (order.shares && !shares && order.shared > 0) this.#memory.withdrawAll(this.owner);
-    order.setRole(shares, this.budget.isCommon && this.#mayEvict);
+    order.setRole(shares, this.budget.isShared && this.#mayEvict);
   }
 
   /** Accounts for added or removed items. */
@@ -253,11 +253,11 @@ export class Namespace {
   }
 
   /** The record that invalidated the item, or 0 while it is alive. Expiry does not count. */
-  killOf(item: Handle): Sequence {
+  invalidatedBy(item: Handle): Sequence {
     if (this.droppedAt !== 0) return this.droppedAt;
-    const kill = this.stamps.killOf(this.#items, item);
-    const survives = kill !== 0 && (this.#survivesFlush(item) || this.#survivesGap(item));
-    return survives ? (0 as Sequence) : kill;
+    const invalidation = this.stamps.invalidatedBy(this.#items, item);
+    const survives = invalidation !== 0 && (this.#survivesFlush(item) || this.#survivesGap(item));
+    return survives ? (0 as Sequence) : invalidation;
   }
 
   /** A link's gap replaces lost invalidations of cached data, which a rate limit is not. */
@@ -301,7 +301,7 @@ export class Namespace {
   /** Estimates the effect of a different size, while this replica is the primary. */
   get sampler(): CurveSampler | undefined {
     const { budget } = this;
-    if (budget.sampler !== undefined || !budget.isCommon || !this.evicts) return budget.sampler;
+    if (budget.sampler !== undefined || !budget.isShared || !this.evicts) return budget.sampler;
     return this.#memory.samplers.attach(budget, this.#settings);
   }
 
@@ -314,8 +314,8 @@ export class Namespace {
   recordUse(item: Handle): void {
     const { held, share } = this.budget;
     const isMany = this.#maySample && this.items >= sampledItemsMin;
-    const isUnderused = isMany && held.bytes < underusedPart * share.bytes;
-    if (isUnderused && (share.items === 0 || held.items < underusedPart * share.items)) {
+    const isUnderused = isMany && held.bytes < underusedFraction * share.bytes;
+    if (isUnderused && (share.items === 0 || held.items < underusedFraction * share.items)) {
       // Sample randomly, so that a periodic access pattern cannot hide a key.
       this.#chance = (Math.imul(this.#chance, 0x2c9277b5) + 0x2c564b05) | 0;
       if (this.#chance >>> 27 !== 0) return;
@@ -351,13 +351,13 @@ export class Namespace {
   itemBytesMax(isPaged = false): { readonly bytes: number; readonly limit: string } {
     const { maxBytes } = this.config;
     const maxItemBytes = isPaged ? 0 : this.config.maxItemBytes;
-    const { share, isCommon } = this.budget;
+    const { share, isShared } = this.budget;
     // A single item may exceed this node's share of the budget.
-    const bytes = isCommon ? maxBytes : share.bytes;
+    const bytes = isShared ? maxBytes : share.bytes;
     if (maxItemBytes > 0 && maxItemBytes < bytes) {
       return { bytes: maxItemBytes, limit: "max_item_bytes" };
     }
-    if (isCommon) return { bytes, limit: "max_bytes" };
+    if (isShared) return { bytes, limit: "max_bytes" };
     const short = this.allowance < 1 ? " under memory pressure" : "";
     return { bytes, limit: `the shard's share of max_bytes${short}` };
   }
@@ -365,9 +365,9 @@ export class Namespace {
   /** Whether an item without pages may have this footprint. */
   admits(bytes: number): boolean {
     const { maxBytes, maxItemBytes } = this.config;
-    const { share, isCommon } = this.budget;
+    const { share, isShared } = this.budget;
     if (maxItemBytes > 0 && bytes > maxItemBytes) return false;
-    return bytes <= (isCommon ? maxBytes : share.bytes);
+    return bytes <= (isShared ? maxBytes : share.bytes);
   }
 
   /** Whether an item of this size is sure to fit, regardless of replacements and other writes. */
@@ -401,7 +401,7 @@ export class Namespace {
   /** Whether the namespace exceeds both its share and the budget that others leave unused. */
   overBudget(): boolean {
     const { budget, items, bytes, config, settings } = this;
-    if (budget.isCommon && budget.held.bytes <= budget.share.bytes) return false;
+    if (budget.isShared && budget.held.bytes <= budget.share.bytes) return false;
     const isOver = bytes > settings.shareBytes;
     return isOver || (config.maxItems > 0 && items > settings.shareItems);
   }
@@ -418,7 +418,7 @@ export class Namespace {
   }
 
   /** Continues the counters of a state that this one replaces. */
-  countOn(from: Namespace | undefined): void {
+  inheritCounters(from: Namespace | undefined): void {
     Object.assign(this.counts, from?.counts);
   }
 
@@ -456,7 +456,7 @@ export class Namespace {
       assert(this.#items.owner(item) === this.owner, "an item knows its namespace");
       bytes += this.#items.bytes(item);
     }
-    assert(persistent === this.lastingBytes, "the namespace counts the bytes without a TTL");
+    assert(persistent === this.persistentBytes, "the namespace counts the bytes without a TTL");
     assert(bytes === this.bytes, () => `Σ footprint is ${bytes}, accounted ${this.bytes}`);
   }
 }

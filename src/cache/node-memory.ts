@@ -3,9 +3,9 @@
 
 import { assert } from "../base/assert.js";
 import type { NamespaceId, Sequence } from "../model/ids.js";
-import { itemsPart } from "../model/memory/room.js";
+import { itemsFraction } from "../model/memory/room.js";
 import { Heat } from "./budget/heat.js";
-import { CommonBudgets } from "./budget/shared-budget.js";
+import { SharedBudgets } from "./budget/shared-budget.js";
 import { CurveSamplers } from "./curve/curve-samplers.js";
 import type { DeferredWrites } from "./deferred-writes.js";
 import { type Handle, none } from "./eviction/item-access.js";
@@ -40,19 +40,19 @@ export type NewItem = {
 };
 
 /** Items of a dropped store, which are freed gradually. */
-type Remains = { readonly index: HashIndex; readonly owners: readonly number[]; at: number };
+type DroppedItems = { readonly index: HashIndex; readonly owners: readonly number[]; at: number };
 
 /** If memory still runs out, items are limited to this fraction of their usage at that time. */
-const partOnceFull = 0.95;
+const fractionAfterOom = 0.95;
 /** When this fraction of memory is in use, new items need space that others have freed. */
 const nearlyFull = 0.97;
 /** The fraction of the free space in partly used pages that counts as usable. */
 const usableScattered = 0.75;
 /** The fraction of the limit that each call restores. */
-const recoveredPart = 0.001;
+const recoveredFraction = 0.001;
 
 /** The fraction of memory that tag stamps may use. */
-const tagsPart = 1 / 16;
+const tagsFraction = 1 / 16;
 /** The approximate bytes of a tag, and of its logged and skipped stamps per replica. */
 const tagBytes = 64;
 const tagStampBytes = 14;
@@ -62,9 +62,9 @@ const tagsMin = 256;
 /** The approximate number of slots that one step of {@link NodeMemory.tidy} moves or frees. */
 const slotsPerStep = 64;
 /** Slots compacted per step when a write needs memory, which is enough to empty most pages. */
-const slotsPerPush = 2048;
+const slotsPerForcedStep = 2048;
 /** After this many steps, memory is not checked again until everything is compacted. */
-const pushesMax = 512;
+const forcedStepsMax = 512;
 /** One above the greatest hash. */
 const end = 2 ** 32;
 
@@ -79,7 +79,7 @@ export class NodeMemory {
   /** The number of shards with a replica here. */
   copies = 0;
   readonly tags = new TagNames();
-  readonly budgets = new CommonBudgets();
+  readonly budgets = new SharedBudgets();
   readonly heat = new Heat();
   readonly reads = new ReadSamples();
   /** At most one for each store. */
@@ -93,7 +93,7 @@ export class NodeMemory {
   #fullAt: number | undefined = undefined;
   readonly #owners: (Owner | undefined)[] = [undefined];
   readonly #vacant: number[] = [];
-  readonly #remains: Remains[] = [];
+  readonly #dropped: DroppedItems[] = [];
   readonly #orders = new Map<NamespaceId, NodeOrder>();
   /** The indexes of replicas whose items leave the node's orders, and the progress of each. */
   readonly #leaving = new Map<HashIndex, number>();
@@ -109,7 +109,7 @@ export class NodeMemory {
   constructor(options: ArenaOptions) {
     this.#arena = new Arena(options);
     this.#arenaBytesMax = options.bytesMax ?? Number.POSITIVE_INFINITY;
-    this.#bytesMax = this.#arenaBytesMax * itemsPart;
+    this.#bytesMax = this.#arenaBytesMax * itemsFraction;
     this.layout = new ItemLayout(this.#arena);
     this.samplers = new CurveSamplers(this.layout);
   }
@@ -127,7 +127,7 @@ export class NodeMemory {
   /** How many tags each shard here may remember. */
   get tagsMax(): number {
     const each = tagBytes + tagStampBytes * this.copies;
-    return Math.max(tagsMin, Math.floor((this.#arenaBytesMax * tagsPart) / each));
+    return Math.max(tagsMin, Math.floor((this.#arenaBytesMax * tagsFraction) / each));
   }
 
   /**
@@ -138,19 +138,19 @@ export class NodeMemory {
   bytesMax(hasGrants: boolean): number {
     this.#arena.setAside(this.tags.bytes);
     const rest = this.#arenaBytesMax - this.tags.bytes;
-    const max = rest * itemsPart;
+    const max = rest * itemsFraction;
     const { heldBytes } = this.#arena;
     // The items of a dropped store are neither in `bytes` nor free yet.
-    const isSettled = !hasGrants || this.#remains.length === 0;
+    const isSettled = !hasGrants || this.#dropped.length === 0;
     if (this.#fullAt !== undefined) {
       const fitted = hasGrants ? this.#fullAt : this.bytes;
-      this.#bytesMax = Math.min(this.#bytesMax, fitted * partOnceFull);
+      this.#bytesMax = Math.min(this.#bytesMax, fitted * fractionAfterOom);
     } else if (isSettled && heldBytes > rest * nearlyFull) {
       // Scattered free space is compacted gradually, or at once for a write that needs it.
       const scattered = heldBytes - this.#arena.usedBytes;
       this.#bytesMax = Math.min(this.#bytesMax, this.bytes + scattered * usableScattered);
     } else if (this.#bytesMax < max) {
-      this.#bytesMax += max * recoveredPart;
+      this.#bytesMax += max * recoveredFraction;
     }
     this.#bytesMax = Math.min(this.#bytesMax, max);
     this.#fullAt = undefined;
@@ -181,7 +181,7 @@ export class NodeMemory {
    * @throws {OutOfMemory} when all numbers are taken
    */
   addOwner(owner: Owner, seed: number): number {
-    if (this.#vacant.length === 0 && this.#owners.length > ownersMax) this.#freeRemains();
+    if (this.#vacant.length === 0 && this.#owners.length > ownersMax) this.#freeDropped();
     const number = this.#vacant.pop() ?? this.#owners.length;
     if (number > ownersMax)
       throw new OutOfMemory(
@@ -209,12 +209,12 @@ export class NodeMemory {
   keepRoom(key: number, item: ItemContent, version: Sequence): boolean {
     const { room } = this.layout;
     const content = this.layout.contentOf(key, item, version);
-    const isRetained = room.keep(content) || this.#makeRoom(() => room.keep(content));
+    const isRetained = room.reserve(content) || this.#makeRoom(() => room.reserve(content));
     return isRetained || this.#recordFull();
   }
 
   /** Reserves memory for all of the next items or for none. Returns false if out of memory. */
-  keepRoomForAll(items: readonly NewItem[], version: Sequence): boolean {
+  reserveAll(items: readonly NewItem[], version: Sequence): boolean {
     const [only] = items;
     if (items.length === 1 && only !== undefined) {
       return this.keepRoom(only.key.length, only.item, version);
@@ -223,7 +223,7 @@ export class NodeMemory {
     room.release();
     for (const { key, item } of items) {
       const content = this.layout.contentOf(key.length, item, version);
-      if (room.keepMore(content) || this.#makeRoom(() => room.keepMore(content))) continue;
+      if (room.reserveMore(content) || this.#makeRoom(() => room.reserveMore(content))) continue;
       room.release();
       return this.#recordFull();
     }
@@ -231,7 +231,7 @@ export class NodeMemory {
   }
 
   /** Whether the current reservations suffice, as they do on a primary that has just made them. */
-  hasRoomForAll(items: readonly NewItem[], version: Sequence): boolean {
+  hasReservedAll(items: readonly NewItem[], version: Sequence): boolean {
     const { layout } = this;
     function* contents(): Generator<number> {
       for (const { key, item } of items) yield layout.contentOf(key.length, item, version);
@@ -264,7 +264,7 @@ export class NodeMemory {
   retire(index: HashIndex, owners: readonly number[]): void {
     for (const number of owners) this.#owners[number]?.order?.retire();
     this.#leaving.delete(index);
-    if (index.size > 0) this.#remains.push({ index, owners, at: 0 });
+    if (index.size > 0) this.#dropped.push({ index, owners, at: 0 });
     else for (const number of owners) this.removeOwner(number);
   }
 
@@ -276,9 +276,9 @@ export class NodeMemory {
   tidy(): boolean {
     this.layout.room.release();
     if (this.#leaving.size > 0) return this.#withdrawSome();
-    const remains = this.#remains[0];
-    if (remains === undefined) return this.#arena.compact(slotsPerStep, this.#moved) > 0;
-    this.#freeSome(remains);
+    const dropped = this.#dropped[0];
+    if (dropped === undefined) return this.#arena.compact(slotsPerStep, this.#moved) > 0;
+    this.#freeSome(dropped);
     return true;
   }
 
@@ -326,21 +326,21 @@ export class NodeMemory {
     return true;
   }
 
-  #freeSome(remains: Remains): void {
-    const next = remains.index.drop(remains.at, this.#range);
+  #freeSome(dropped: DroppedItems): void {
+    const next = dropped.index.drop(dropped.at, this.#range);
     for (const item of this.#range) {
       if (this.layout.isShared(item)) this.orderOfItem(item)?.withdraw(item);
       this.layout.free(item);
     }
     this.#range.length = 0;
-    remains.at = next;
+    dropped.at = next;
     if (next < end) return;
-    this.#remains.shift();
-    for (const number of remains.owners) this.removeOwner(number);
+    this.#dropped.shift();
+    for (const number of dropped.owners) this.removeOwner(number);
   }
 
-  #freeRemains(): void {
-    for (let one = this.#remains[0]; one !== undefined; one = this.#remains[0]) this.#freeSome(one);
+  #freeDropped(): void {
+    for (let one = this.#dropped[0]; one !== undefined; one = this.#dropped[0]) this.#freeSome(one);
   }
 
   /**
@@ -348,18 +348,19 @@ export class NodeMemory {
    * false if it never fitted.
    */
   #makeRoom(fits: () => boolean): boolean {
-    for (let pushes = 0; this.#push(); pushes++) if (pushes < pushesMax && fits()) return true;
+    for (let pushes = 0; this.#forceStep(); pushes++)
+      if (pushes < forcedStepsMax && fits()) return true;
     return fits();
   }
 
   /** A large maintenance step; false means that there is nothing to do. */
-  #push(): boolean {
+  #forceStep(): boolean {
     // A deferred write happens during a lookup, whose caller may hold handles.
     if (this.layout.room.usesDetached) return false;
     if (this.writeDeferred()) return true;
-    const remains = this.#remains[0];
-    if (remains === undefined) return this.#arena.compact(slotsPerPush, this.#moved) > 0;
-    this.#freeSome(remains);
+    const dropped = this.#dropped[0];
+    if (dropped === undefined) return this.#arena.compact(slotsPerForcedStep, this.#moved) > 0;
+    this.#freeSome(dropped);
     return true;
   }
 }

@@ -24,7 +24,7 @@ type Group = {
 export class PageGroups {
   readonly #groups = new Map<string, Group>();
   /** Groups whose owning item is absent. */
-  readonly #alone = new Set<Group>();
+  readonly #orphans = new Set<Group>();
 
   get size(): number {
     return this.#groups.size;
@@ -45,7 +45,7 @@ export class PageGroups {
     if (group === undefined) {
       group = this.#add(namespace, key.slice(0, id.length), id);
       group.leftAt = leftAt;
-      this.#alone.add(group);
+      this.#orphans.add(group);
     }
     group.count++;
     group.top = Math.max(group.top, pageNumberIn(key));
@@ -64,7 +64,7 @@ export class PageGroups {
     const group = this.#groups.get(text) ?? this.#add(namespace, id.slice(), text);
     group.root = root.slice();
     group.leftAt = undefined;
-    this.#alone.delete(group);
+    this.#orphans.delete(group);
   }
 
   /** Releases a removed item's pages, unless a rename has passed them to another item. */
@@ -73,13 +73,13 @@ export class PageGroups {
     if (group?.root === undefined || !bytesEqual(group.root, root)) return;
     group.root = undefined;
     group.leftAt = last;
-    this.#alone.add(group);
+    this.#orphans.add(group);
     this.#forgetEmpty(group);
   }
 
   /** Call this once all items have arrived: any group still without an item is an orphan. */
   settle(last: Sequence): void {
-    for (const group of this.#alone) group.leftAt ??= last;
+    for (const group of this.#orphans) group.leftAt ??= last;
   }
 
   /**
@@ -89,7 +89,7 @@ export class PageGroups {
    */
   free(acked: Sequence, max: number, free: (of: Namespace, key: Uint8Array) => void): number {
     let visits = 0;
-    for (const group of this.#alone) {
+    for (const group of this.#orphans) {
       if (visits >= max) break;
       // ⚑ pages-outlive-their-item
       if (group.leftAt === undefined || group.leftAt > acked) continue;
@@ -119,7 +119,7 @@ export class PageGroups {
 
   clear(): void {
     this.#groups.clear();
-    this.#alone.clear();
+    this.#orphans.clear();
   }
 
   #add(namespace: Namespace, id: Uint8Array, text: string): Group {
@@ -140,6 +140,6 @@ export class PageGroups {
   #forgetEmpty(group: Group): void {
     if (group.count > 0 || group.root !== undefined) return;
     this.#groups.delete(pagesIdIn(group.id));
-    this.#alone.delete(group);
+    this.#orphans.delete(group);
   }
 }

@@ -17,7 +17,7 @@ import type { ShardState } from "./shard-state.js";
 
 /** The limits per step on items described and on items only examined. */
 const describedPerStep = 128;
-const lookedPerStep = 4096;
+const scannedPerStep = 4096;
 /**
  * Up to this many items, a namespace is sampled through its eviction order, since a scan would
  * mostly find other namespaces' items.
@@ -62,9 +62,9 @@ function* walk(
   now: ShardTime,
 ): Steps<void> {
   const range: Handle[] = [];
-  for (let from = 0, looked = 0; from < walkEnd && looked < visitsMax && open.size > 0; ) {
+  for (let from = 0, scanned = 0; from < walkEnd && scanned < visitsMax && open.size > 0; ) {
     from = state.index.range(from, range, describedPerStep);
-    looked += Math.max(1, range.length);
+    scanned += Math.max(1, range.length);
     for (const item of range) {
       const stratum = open.get(state.ownerOf(item));
       if (stratum === undefined || state.isPage(stratum.namespace, item)) continue;
@@ -122,16 +122,16 @@ function* sampleLarge(
   const threshold = (walkEnd * quota.large) / count;
   const largest: { readonly hash: number; readonly size: number }[] = [];
   const drawn: number[] = [];
-  let looked = 0;
+  let scanned = 0;
   for (const [hash, size] of sizes) {
-    if (hash < threshold || looked === quota.largest) drawn.push(hash);
+    if (hash < threshold || scanned === quota.largest) drawn.push(hash);
     if (largest.length < quota.largest || size > (largest.at(-1)?.size ?? 0)) {
       largest.push({ hash, size });
       largest.sort((a, b) => b.size - a.size).splice(quota.largest);
     }
     // Writes may add items as fast as they are examined.
-    if (++looked >= count) break;
-    if (looked % lookedPerStep === 0) yield;
+    if (++scanned >= count) break;
+    if (scanned % scannedPerStep === 0) yield;
   }
   const top = new Set(largest.map(({ hash }) => hash));
   const [named, others]: [SampledItem[], SampledItem[]] = [[], []];

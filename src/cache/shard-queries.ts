@@ -35,7 +35,7 @@ export function itemsAt(state: ShardState, hash: number, out: Handle[]): void {
 }
 
 /** The last record that may have invalidated items of any namespace; 0 means none. */
-export function newestKill(state: ShardState): Sequence {
+export function lastInvalidation(state: ShardState): Sequence {
   let newest = 0 as Sequence;
   for (const namespace of state.namespaces.values()) {
     if (namespace.stamps.newest > newest) newest = namespace.stamps.newest;

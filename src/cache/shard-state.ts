@@ -13,7 +13,7 @@ import { isPageKey } from "../model/page-key.js";
 import type { PlainItem } from "../model/plain-item.js";
 import { type RemovalCause, walkEnd } from "../model/shard-store.js";
 import { slotOf } from "../model/slot.js";
-import { Suspects } from "./budget/suspects.js";
+import { BudgetWatchlist } from "./budget/suspects.js";
 import { DedupeTable } from "./dedupe.js";
 import type { DeferredWrites } from "./deferred-writes.js";
 import { DirtyItems } from "./dirty-items.js";
@@ -77,7 +77,7 @@ export class ShardState {
   index: HashIndex;
   expirations = new Expirations();
   readonly namespaces: NamespaceTable;
-  readonly suspects: Suspects;
+  readonly watchlist: BudgetWatchlist;
   keyStamps: KeyStamps;
   readonly tags: TagStamps;
   readonly skips: TagSkips;
@@ -96,7 +96,7 @@ export class ShardState {
   /** The record that is being applied, or was applied last. */
   last = 0 as Sequence;
   /** Whether this replica evaluated the write being applied, as opposed to only replicating it. */
-  asked = false;
+  hasEvaluated = false;
   /** Whether it counts evictions, expirations and invalidations. Only one replica does. */
   counts = true;
   /**
@@ -132,7 +132,7 @@ export class ShardState {
     this.tags = new TagStamps(memory.tags);
     this.skips = new TagSkips(this);
     this.namespaces = new NamespaceTable(this);
-    this.suspects = new Suspects(this.namespaces, memory.budgets);
+    this.watchlist = new BudgetWatchlist(this.namespaces, memory.budgets);
     this.floors = new TagFloors({
       names: memory.tags,
       tags: this.tags,
@@ -193,7 +193,7 @@ export class ShardState {
 
   /** Rebuilds the name index. If namespaces share a name, the newest wins. */
   nameNamespaces(): void {
-    this.namespaces.nameAll();
+    this.namespaces.rebuildNames();
   }
 
   /** The item under a key, dead or alive; {@link none} if absent. */
@@ -218,7 +218,8 @@ export class ShardState {
     // A new primary's time may be behind a record's, but its responses must not be.
     const expired = expiresAt !== 0 && expiresAt <= (now > through ? now : through);
     if (expired) return false;
-    const isRetained = namespace.killOf(item) === 0 && namespace.softenedBy(item) === undefined;
+    const isRetained =
+      namespace.invalidatedBy(item) === 0 && namespace.softenedBy(item) === undefined;
     // ⚑ dirty-always-answers
     return isRetained || this.isDirty(namespace, item);
   }
@@ -238,14 +239,14 @@ export class ShardState {
     const deleted = this.deletedAt(hash);
     if (present === none) return deleted;
     const softened = namespace.softenedBy(present)?.sequence ?? 0;
-    return Math.max(deleted, namespace.killOf(present), softened) as Sequence;
+    return Math.max(deleted, namespace.invalidatedBy(present), softened) as Sequence;
   }
 
   /** Whether records have invalidated the item, or expired it beyond its grace period. */
   isDead(namespace: Namespace, item: Handle): boolean {
     if (this.isPage(namespace, item)) return this.#isPageDead(namespace, item);
     const isRetained =
-      !this.expirations.killed(this.items.endsAt(item)) && namespace.killOf(item) === 0;
+      !this.expirations.hasExpired(this.items.endsAt(item)) && namespace.invalidatedBy(item) === 0;
     // ⚑ dirty-is-not-dead
     return !isRetained && !this.isDirty(namespace, item);
   }
@@ -285,7 +286,7 @@ export class ShardState {
     if (present === none) {
       const item = this.#add(namespace, key, hash, fields, version);
       if (this.isPage(namespace, item)) return;
-      namespace.order.insert(item, this.asked);
+      namespace.order.insert(item, this.hasEvaluated);
       namespace.sampler?.written(namespace, hash, item, writtenAt);
     } else {
       this.announce(present, undefined, writtenAt);
@@ -294,7 +295,7 @@ export class ShardState {
       namespace.recordUse(item);
       namespace.sampler?.written(namespace, hash, item, writtenAt);
     }
-    this.asked = false;
+    this.hasEvaluated = false;
   }
 
   /** {@link put} by a record that changes no length of the current item. */
@@ -310,7 +311,7 @@ export class ShardState {
     if (hasExpiry || expiresAt !== 0) this.index.expiresAt(plain.hash, present, expiresAt);
     namespace.recordUse(present);
     namespace.sampler?.written(namespace, plain.hash >>> 0, present, time);
-    this.asked = false;
+    this.hasEvaluated = false;
   }
 
   /**
@@ -396,7 +397,7 @@ export class ShardState {
     if (reason === undefined || expiresAt === neverFresh) return;
     const namespace = this.ownerOf(item);
     const { name } = namespace.settings;
-    if (!listener.wants(name) || namespace.killOf(item) !== 0) return;
+    if (!listener.wants(name) || namespace.invalidatedBy(item) !== 0) return;
     listener.removed(name, this.items.key(item), reason);
   }
 
@@ -407,7 +408,7 @@ export class ShardState {
    * was removed here may still exist there, and need its pages.
    * @param retimed how far this shard's clock is behind, and the item's expiry by the other one
    */
-  give(
+  transfer(
     item: Handle,
     to: ShardState,
     isContinued: boolean,
@@ -432,7 +433,7 @@ export class ShardState {
     const version = this.items.version(item);
     const writtenAt = (this.writtenAt(item) + (retimed?.behindMs ?? 0)) as ShardTime;
     to.#timesOf(version, item).note(version, writtenAt);
-    if (!isPage) from.order.hand(item, namespace.order);
+    if (!isPage) from.order.transfer(item, namespace.order);
     // The item stays on the same nodes, whichever shard has it.
     const [accounts, theirs] = [this.accounts, to.accounts];
     this.accounts = noAccounts;
@@ -510,21 +511,21 @@ export class ShardState {
   };
 
   /** Removes a namespace with all its items. */
-  forget(doomed: Namespace): void {
-    this.namespaces.delete(doomed.id);
-    this.tags.forgetNamespace(doomed.id);
-    this.dirty.forget(doomed.id);
-    this.suspects.remove(doomed);
-    if (doomed.owner === 0) return;
+  forget(removed: Namespace): void {
+    this.namespaces.delete(removed.id);
+    this.tags.forgetNamespace(removed.id);
+    this.dirty.forget(removed.id);
+    this.watchlist.remove(removed);
+    if (removed.owner === 0) return;
     const items: Handle[] = [];
-    doomed.order.visitAll((item) => items.push(item));
+    removed.order.visitAll((item) => items.push(item));
     for (const item of items) this.take(item, false);
-    this.holders[doomed.owner] = undefined;
-    this.memory.removeOwner(doomed.owner);
-    if (doomed.pageOwner === 0) return;
-    this.pages.forget(doomed, this.freePage);
-    this.holders[doomed.pageOwner] = undefined;
-    this.memory.removeOwner(doomed.pageOwner);
+    this.holders[removed.owner] = undefined;
+    this.memory.removeOwner(removed.owner);
+    if (removed.pageOwner === 0) return;
+    this.pages.forget(removed, this.freePage);
+    this.holders[removed.pageOwner] = undefined;
+    this.memory.removeOwner(removed.pageOwner);
   }
 
   /**
@@ -536,7 +537,7 @@ export class ShardState {
     // ⚑ released-gives-no-items
     const mayEvict = !this.isReleased;
     this.namespaces.lead(leads, mayEvict);
-    this.suspects.addAll();
+    this.watchlist.addAll();
   }
 
   /** Removes everything. The items' memory is freed gradually. */
@@ -550,7 +551,7 @@ export class ShardState {
     this.memory.retire(this.index, owners);
     this.index = new HashIndex(this.items, this.memory.segments);
     this.pages.clear();
-    this.suspects.clear();
+    this.watchlist.clear();
     this.expirations = new Expirations();
     this.keyStamps = new KeyStamps(this.limits.keyStampBuckets);
     this.tags.clear();
@@ -684,7 +685,7 @@ export class ShardState {
     namespace.large.change(hash, before, after);
     const { budget, large } = namespace;
     if (large.bound > budget.largestBound) budget.largestBound = large.bound;
-    if (after > 0 && budget.isCommon) budget.usedAt = this.memory.budgets.grow(bytes);
+    if (after > 0 && budget.isShared) budget.usedAt = this.memory.budgets.grow(bytes);
     this.memory.bytes += bytes;
     this.memory.heat.resized(namespace, hash, before, after);
     const { accounts } = this;
@@ -693,7 +694,7 @@ export class ShardState {
       accounts[at]!.grown += bytes;
       accounts[at]!.pinned += pinned;
     }
-    if (bytes > 0) this.suspects.add(namespace);
+    if (bytes > 0) this.watchlist.add(namespace);
   }
 
   #persistentBytes(item: Handle): number {
@@ -701,7 +702,7 @@ export class ShardState {
   }
 
   #countPersistent(namespace: Namespace, bytes: number): void {
-    namespace.lastingBytes += bytes;
+    namespace.persistentBytes += bytes;
     if (namespace.budget.weight === 0 || !namespace.isVolatile) return;
     for (const account of this.accounts) account.pinned += bytes;
   }

@@ -83,7 +83,7 @@ export type ShardStoreOptions = StateBasis & {
 /** While memory for tags is short, items are checked once for this many invalidations of tags. */
 const tagsPerCheck = 16;
 /** The number of tags may grow by this fraction until all items are checked. */
-const spareTagsPart = 1 / 8;
+const spareTagsFraction = 1 / 8;
 /** Keeps the checks short in a shard that has few of the node's tags. */
 const ownTagsMin = 4096;
 
@@ -177,7 +177,7 @@ export class CacheShardStore implements ShardStore {
       return false;
     }
     namespace.countHit(item, hash >>> 0, now);
-    state.items.show(item, out);
+    state.items.readInto(item, out);
     return true;
   }
 
@@ -230,7 +230,7 @@ export class CacheShardStore implements ShardStore {
       namespace.sampler?.uncount(false);
       namespace.sampler?.read(namespace, this.#state.items.keyHash(item), item, now);
     }
-    this.#state.items.show(item, out);
+    this.#state.items.readInto(item, out);
     out.writtenAt = this.#state.writtenAt(item);
     return freshness;
   }
@@ -265,7 +265,7 @@ export class CacheShardStore implements ShardStore {
 
   evaluate(request: MutationRequest, context: EvaluationContext): Evaluation {
     // A read-only step may run on a replica, where the next record is unrelated to it.
-    if (request.kind !== "step" || !request.isRead) this.#state.asked = true;
+    if (request.kind !== "step" || !request.isRead) this.#state.hasEvaluated = true;
     return evaluate(this.#state, request, context, this.#steps);
   }
 
@@ -274,7 +274,7 @@ export class CacheShardStore implements ShardStore {
   }
 
   decidePlain(item: PlainItem): readonly Eviction[] | undefined {
-    this.#state.asked = true;
+    this.#state.hasEvaluated = true;
     return decidePlain(this.#state, item);
   }
 
@@ -309,7 +309,7 @@ export class CacheShardStore implements ShardStore {
     if (!mayExceedBudget(record)) return;
     // The primary may have freed more dead items than this replica so far.
     const namespace = this.#state.used(record.namespace);
-    if (namespace?.overBudget() || this.#state.memory.isOverfull) this.#sweeper.relieve();
+    if (namespace?.overBudget() || this.#state.memory.isOverfull) this.#sweeper.sweepForBudget();
   }
 
   expiryDue(now: ShardTime): boolean {
@@ -400,7 +400,7 @@ export class CacheShardStore implements ShardStore {
 
   setAside(): boolean {
     if (!this.comparesItems) return false;
-    const left = this.#giveUpState();
+    const left = this.#detachState();
     this.#dropAside();
     this.#aside = left;
     // Tag stamps are needed only for the active state.
@@ -417,7 +417,7 @@ export class CacheShardStore implements ShardStore {
       : namesFrom(this.#aside, from, max);
   }
 
-  takeBack(hash: number): boolean {
+  restoreItem(hash: number): boolean {
     const aside = this.#aside;
     if (aside === undefined) return false;
     const handles: Handle[] = [];
@@ -426,7 +426,7 @@ export class CacheShardStore implements ShardStore {
     if (item === undefined || aside.items.computeHash(item) !== hash) return false;
     // Only a namespace that is used here can own items.
     if (this.#state.namespace(aside.ownerOf(item).id) === undefined) return false;
-    aside.give(item, this.#state, false);
+    aside.transfer(item, this.#state, false);
     return true;
   }
 
@@ -495,9 +495,9 @@ export class CacheShardStore implements ShardStore {
     return encodeTables(this.#state, only);
   }
 
-  giveUpAfter(sequence: Sequence): void {
+  rollBackAfter(sequence: Sequence): void {
     this.#state.deferred?.finish();
-    this.#state.tags.giveUpAfter(sequence);
+    this.#state.tags.rollBackAfter(sequence);
     for (const { stamps } of this.#state.namespaces.values()) stamps.recheck();
   }
 
@@ -510,7 +510,7 @@ export class CacheShardStore implements ShardStore {
     this.#sweeper.restart();
   }
 
-  countFor(leads: boolean, isReleased = false): void {
+  setPrimary(leads: boolean, isReleased = false): void {
     const state = this.#state;
     state.counts = leads;
     if (leads === state.leads && isReleased === state.isReleased) return;
@@ -540,7 +540,7 @@ export class CacheShardStore implements ShardStore {
 
   allow(part: number): void {
     this.#state.namespaces.allow(part);
-    this.#state.suspects.addAll();
+    this.#state.watchlist.addAll();
   }
 
   /** The memory that its namespaces use, for {@link allowanceFor}. */
@@ -585,7 +585,7 @@ export class CacheShardStore implements ShardStore {
     }
     // The new shards check unmigrated items against their own tag stamps.
     left.tags.clear();
-    this.#state.namespaces.countOn(left.namespaces);
+    this.#state.namespaces.inheritCounters(left.namespaces);
     return WaitingItems.ofSplit(
       left,
       children.map(({ store, slots }) => ({ state: store.#state, slots })),
@@ -597,14 +597,14 @@ export class CacheShardStore implements ShardStore {
     parts: readonly (StoreHistory & { readonly store: CacheShardStore })[],
     at: Pick<Merge, "last" | "time">,
   ): WaitingItems {
-    const states = parts.map(({ store, ...part }) => ({ ...part, state: store.#giveUpState() }));
+    const states = parts.map(({ store, ...part }) => ({ ...part, state: store.#detachState() }));
     const waiting = mergeInto(this.#state, states, at);
     this.#sweeper.restart();
     return waiting;
   }
 
   /** Returns the store's state, and leaves the store empty. */
-  #giveUpState(): ShardState {
+  #detachState(): ShardState {
     this.#state.deferred?.finish();
     const left = this.#state;
     while (left.waitingItems?.moveSome(Number.POSITIVE_INFINITY) === false);
@@ -645,7 +645,7 @@ export class CacheShardStore implements ShardStore {
    * Drops the stamps of tags that are no longer needed. A stamp is needed while any item that it
    * invalidated remains. With too many tags, the items are checked sooner.
    */
-  #forgetTags(mayHasten: boolean): void {
+  #forgetTags(mayExpedite: boolean): void {
     if (this.#state.floors.areNeeded) return;
     const { tags, memory, limits, index, namespaces } = this.#state;
     const tagsMax = Math.min(limits.tagsRememberedMax, memory.tagsMax);
@@ -654,9 +654,9 @@ export class CacheShardStore implements ShardStore {
     // Without the stamp, an invalidated item would be revived.
     if (this.#sweeper.clearedTo >= through) {
       tags.forget(through, (id, stamp) => namespaces.get(id)?.stamps.recordForgotten(stamp));
-    } else if (mayHasten && (tags.size > tagsMax || memory.tags.size > memory.tagsMax)) {
+    } else if (mayExpedite && (tags.size > tagsMax || memory.tags.size > memory.tagsMax)) {
       const own = Math.min(tagsMax, Math.max(tags.size, ownTagsMin));
-      const part = tagsPerCheck / (own * spareTagsPart);
+      const part = tagsPerCheck / (own * spareTagsFraction);
       this.#sweeper.expedite(Math.ceil(index.size * part));
     }
   }

@@ -12,7 +12,7 @@ import type { ItemSupply, ShardState } from "./shard-state.js";
 export type ItemSource = {
   readonly state: ShardState;
   /** Moves an item and returns its new shard, or undefined if the item was freed. */
-  readonly give: (item: Handle) => ShardState | undefined;
+  readonly transfer: (item: Handle) => ShardState | undefined;
 };
 
 /** A new, empty shard and its expected fraction of the items. */
@@ -53,15 +53,15 @@ export class WaitingItems implements ItemSupply {
       // A child that was emptied in the meantime gets no more items.
       return child?.waitingItems === undefined ? undefined : child;
     };
-    const give = (item: Handle): ShardState | undefined => {
+    const transfer = (item: Handle): ShardState | undefined => {
       const child = left.successorFor?.(item);
-      if (child !== undefined) return left.give(item, child, true) ? child : undefined;
+      if (child !== undefined) return left.transfer(item, child, true) ? child : undefined;
       left.take(item, false);
       return undefined;
     };
     const all = children.reduce((sum, { slots }) => sum + sizeOf(slots), 0);
     const successors = children.map(({ state, slots }) => ({ state, part: sizeOf(slots) / all }));
-    return new WaitingItems([{ state: left, give }], successors);
+    return new WaitingItems([{ state: left, transfer }], successors);
   }
 
   /** Moves a key's item to the requesting shard. Returns `none` if the key is absent. */
@@ -69,19 +69,19 @@ export class WaitingItems implements ItemSupply {
     successor: ShardState,
     name: { readonly namespace: NamespaceId; readonly key: Uint8Array; readonly hash: number },
   ): Handle {
-    for (const { state, give } of this.#sources) {
+    for (const { state, transfer } of this.#sources) {
       const namespace = state.namespaces.get(name.namespace);
       const item = namespace === undefined ? none : state.find(namespace, name.key, name.hash);
-      if (item !== none) return give(item) === successor ? item : none;
+      if (item !== none) return transfer(item) === successor ? item : none;
     }
     return none;
   }
 
   /** Moves the items from a hash on, some 1,500 of each source at most. Returns the next hash. */
   claimFrom(hash: number): number {
-    const ends = this.#sources.map(({ state, give }) => {
+    const ends = this.#sources.map(({ state, transfer }) => {
       const end = state.index.range(hash, this.#range);
-      for (const item of this.#range) give(item);
+      for (const item of this.#range) transfer(item);
       this.#range.length = 0;
       return end;
     });
@@ -95,13 +95,13 @@ export class WaitingItems implements ItemSupply {
     need: { readonly bytes: number; readonly items: number },
   ): void {
     let { bytes, items } = need;
-    for (const { state, give } of this.#sources) {
+    for (const { state, transfer } of this.#sources) {
       const order = state.namespaces.get(id)?.order;
-      for (let looked = 0; looked < coldestMax && (bytes > 0 || items > 0); looked++) {
+      for (let scanned = 0; scanned < coldestMax && (bytes > 0 || items > 0); scanned++) {
         const coldest = order?.coldestOwn() ?? none;
         if (coldest === none) break;
         const size = state.items.bytes(coldest);
-        if (give(coldest) !== successor) continue;
+        if (transfer(coldest) !== successor) continue;
         bytes -= size;
         items--;
       }
@@ -118,15 +118,15 @@ export class WaitingItems implements ItemSupply {
 
   /** Items in the node's order keep their positions, so, like pages, they can move in any order. */
   #moveHottest(source: ItemSource, max: number): void {
-    const { state, give } = source;
+    const { state, transfer } = source;
     let rest = max;
     for (const { order } of state.namespaces.values()) {
-      for (; rest > 0 && order.size > order.shared; rest--) give(order.hottestOwn());
+      for (; rest > 0 && order.size > order.shared; rest--) transfer(order.hottestOwn());
     }
     let at = this.#movedTo.get(source) ?? 0;
     for (; rest > 0 && at < walkEnd; rest -= Math.max(1, this.#range.length)) {
       at = state.index.range(at, this.#range, rest);
-      for (const item of this.#range) give(item);
+      for (const item of this.#range) transfer(item);
     }
     this.#range.length = 0;
     this.#movedTo.set(source, at);

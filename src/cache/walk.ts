@@ -197,8 +197,8 @@ export function keysFrom(
   const { items } = state;
   let reveals = 0 as Sequence;
   let to = from;
-  for (let looked = 0; to < walkEnd && looked < looks; looked += Math.max(1, range.length)) {
-    to = state.range(to, range, looks - looked);
+  for (let scanned = 0; to < walkEnd && scanned < looks; scanned += Math.max(1, range.length)) {
+    to = state.range(to, range, looks - scanned);
     for (const item of range) {
       if (items.owner(item) !== namespace.owner || !state.isLive(namespace, item, now)) continue;
       const key = items.key(item);

@@ -2,7 +2,7 @@
 // invalidations once their commits are visible, and advances the confirmed WAL position as the
 // cache acknowledges them.
 
-import { isShown, type LogPosition, type Snapshot } from "./log-position.js";
+import { isVisibleIn, type LogPosition, type Snapshot } from "./log-position.js";
 import { ReplicaWait } from "./replica-wait.js";
 import { Targets } from "./targets.js";
 
@@ -99,7 +99,7 @@ export class ChangeFeed {
   }
 
   /** The position up to which the database may discard its WAL. */
-  get forgettable(): LogPosition {
+  get discardable(): LogPosition {
     // This worker tracks the changes that await a replica. If no successor can resume from here, a
     // dead replica must not fill the primary's disk.
     return this.#hasSuccessors ? this.#confirmed : this.#invalidated;
@@ -151,7 +151,7 @@ export class ChangeFeed {
   }
 
   /** Supplies a namespace's item count; see {@link awaitedItems}. */
-  counted(namespace: string, items: number): void {
+  setItemCount(namespace: string, items: number): void {
     if (this.#awaitedItems !== namespace) return;
     this.#awaitedItems = undefined;
     this.#items.set(namespace, items);
@@ -225,14 +225,14 @@ export class ChangeFeed {
   }
 
   /** Handles a snapshot from the primary database. */
-  seen(snapshot: Snapshot): void {
+  onSnapshot(snapshot: Snapshot): void {
     for (const transaction of this.#transactions) {
       const { id, isVisible, hidden } = transaction;
       if (isVisible || id === undefined) continue;
       // A commit reaches the WAL before readers see it. A reader that misses the cache in between
       // would load the old row again, and nothing would invalidate that ⚑.
       // ⚑ invalidate-what-is-visible
-      if (!isShown(snapshot, id)) continue;
+      if (!isVisibleIn(snapshot, id)) continue;
       transaction.isVisible = true;
       transaction.hidden = new Targets();
       this.#hidden -= hidden.size;

@@ -33,7 +33,7 @@ export function snapshotOf(text: string): Snapshot {
 const idRange = 1n << 32n;
 
 /** Whether a committed transaction is visible, given its 32-bit id from the WAL. */
-export function isShown({ oldest, next, running }: Snapshot, transaction: number): boolean {
+export function isVisibleIn({ oldest, next, running }: Snapshot, transaction: number): boolean {
   let id = next - (next % idRange) + BigInt(transaction);
   // The WAL record and the snapshot are close in time, so choose the nearest 64-bit id.
   if (id - next > idRange / 2n) id -= idRange;

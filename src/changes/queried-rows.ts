@@ -57,7 +57,7 @@ export class QueriedRows {
     // ⚑ rows-or-all
     const areNamed = this.#count <= namedRowsMax && keys.every(isKnown);
     if (!areNamed) {
-      this.emptied(feed);
+      this.invalidateAll(feed);
       return;
     }
     const { namespace, any, columns, tagOf } = this.table;
@@ -69,7 +69,7 @@ export class QueriedRows {
   }
 
   /** Handles a change that may affect every row. */
-  emptied(feed: ChangeFeed): void {
+  invalidateAll(feed: ChangeFeed): void {
     const { namespace, any, all } = this.table;
     feed.change(namespace, (to) => {
       to.addTag(namespace, any);

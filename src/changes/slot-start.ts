@@ -24,24 +24,24 @@ export type LogHistory = {
 
 /**
  * The name of the replication slot for a history and a schema snapshot. It starts with {@link
- * slotLine}, so that the next snapshot's slot can continue from it.
+ * historyPrefix}, so that the next snapshot's slot can continue from it.
  */
 export function slotName(prefix: string, history: LogHistory, tables: string): string {
   // ⚑ slot-names-its-tables
   const read = tables;
-  return `${slotLine(prefix, history)}${hexOf(read, 1)}`;
+  return `${historyPrefix(prefix, history)}${hexOf(read, 1)}`;
 }
 
 /** Returns the name prefix shared by all slots of one history. */
-export function slotLine(prefix: string, history: LogHistory): string {
+export function historyPrefix(prefix: string, history: LogHistory): string {
   const { system, timeline, mapping, publication } = history;
   // ⚑ slot-names-its-history
   const past = [system, timeline, mapping, publication];
-  return `${slotFamily(prefix, history)}${hexOf(JSON.stringify(past), 1)}`;
+  return `${clusterPrefix(prefix, history)}${hexOf(JSON.stringify(past), 1)}`;
 }
 
 /** Returns the name prefix shared by all slots of one cache cluster. */
-export function slotFamily(prefix: string, { cache }: Pick<LogHistory, "cache">): string {
+export function clusterPrefix(prefix: string, { cache }: Pick<LogHistory, "cache">): string {
   return `${prefix}_${hexOf(cache, 1)}${hexOf(cache, 2)}_`;
 }
 
@@ -73,8 +73,8 @@ export function nextSlotStep({ existing, end, followed, isCreated }: SlotFacts):
   if (existing.isLost) return "drop";
   // A restored backup has lost the end of its log: the cache may hold rows that never were ⚑.
   // ⚑ log-goes-on
-  const goesOn = end >= followed;
-  return goesOn ? "stream" : "drop";
+  const canResume = end >= followed;
+  return canResume ? "stream" : "drop";
 }
 
 function hexOf(text: string, seed: number): string {

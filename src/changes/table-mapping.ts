@@ -24,15 +24,15 @@ export function addOutdated(to: Targets, mapping: TableMapping, change: RowChang
   const { namespace, key, tags } = mapping;
   for (const row of [change.before, change.after]) {
     if (row === undefined) continue;
-    const itsKey = key?.of(row);
-    const itsTags = tags.map((tag) => tag.of(row));
+    const rowKey = key?.of(row);
+    const rowTags = tags.map((tag) => tag.of(row));
     // ⚑ unknown-column-is-any
-    if ((key !== undefined && itsKey === undefined) || itsTags.includes(undefined)) {
+    if ((key !== undefined && rowKey === undefined) || rowTags.includes(undefined)) {
       to.addWhole(namespace);
     }
     // No item has a longer key or tag.
-    if (isBetween(itsKey, limits.keyBytesMax)) to.addKey(namespace, itsKey);
-    for (const tag of itsTags) if (isBetween(tag, limits.tagBytesMax)) to.addTag(namespace, tag);
+    if (isBetween(rowKey, limits.keyBytesMax)) to.addKey(namespace, rowKey);
+    for (const tag of rowTags) if (isBetween(tag, limits.tagBytesMax)) to.addTag(namespace, tag);
   }
 }
 

@@ -44,14 +44,14 @@ export function nextWatchStep({ isChanged, reach, cleared, isNamed }: WatchFacts
 }
 
 /** Whether a stopping worker may hand its WAL position to its successor. */
-export function mayLeave(facts: WatchFacts): boolean {
+export function mayHandOver(facts: WatchFacts): boolean {
   // The next one takes the namespaces for cleared, as the name of the slot says ⚑.
   // ⚑ leave-what-is-cleared
   return nextWatchStep(facts) === "rest";
 }
 
 /** Whether the database may discard the WAL that has been read. */
-export function mayForget({ isNamed }: Pick<WatchFacts, "isNamed">): boolean {
+export function mayDiscardWal({ isNamed }: Pick<WatchFacts, "isNamed">): boolean {
   // The slot's name records for the next worker which snapshot was used to decode the log. It would
   // not notice that changes were skipped by another one, if the tables are as before by then ⚑.
   // ⚑ forget-by-the-name

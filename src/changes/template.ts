@@ -6,7 +6,7 @@ export type Row = Readonly<Record<string, string | null | undefined>>;
 type Part = { readonly text: string } | { readonly column: string };
 
 /** The maximum number of parses returned for a text, and of steps to find them. */
-const readingsMax = 8;
+const parsesMax = 8;
 const stepsMax = 1000;
 
 export class Template {
@@ -41,7 +41,7 @@ export class Template {
     const readings: (readonly string[])[] = [];
     let steps = 0;
     const read = (part: number, from: number, values: readonly string[]): void => {
-      if (++steps > stepsMax || readings.length >= readingsMax) return;
+      if (++steps > stepsMax || readings.length >= parsesMax) return;
       const [present, next] = this.#parts.slice(part, part + 2);
       if (present === undefined) {
         if (from === text.length) readings.push(values);

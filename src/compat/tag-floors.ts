@@ -19,7 +19,7 @@ type TagStamps<Owner> = {
 };
 
 /** The fraction of all stamps that is searched at a time. */
-const oldestPart = 1 / 32;
+const oldestFraction = 1 / 32;
 
 /** Creates the records that limit the number of stamps in one shard. */
 export class TagFloors<Owner> {
@@ -65,7 +65,7 @@ export class TagFloors<Owner> {
     if (excess <= 0) return [];
     const all = Number.MAX_SAFE_INTEGER as Sequence;
     let records = this.#choose(excess, spared);
-    for (const end of [this.#tags.endOf(oldestPart), all]) {
+    for (const end of [this.#tags.endOf(oldestFraction), all]) {
       if (records.length === excess) break;
       this.#oldest = this.#tags.upTo(end).reverse();
       records = this.#choose(excess, spared);

@@ -11,7 +11,7 @@ import { type AgeRequest, ageRequest, ageResponse } from "../replication/age-mes
 import { type AgeProof, AgeProofs, ageOf, type RequestTime } from "../replication/age-proofs.js";
 import { AgeResponses, unserved } from "../replication/age-responses.js";
 import { contactMs } from "../replication/contacts.js";
-import type { CallServer, PeerCalls } from "./peer-calls.js";
+import type { CallHandler, PeerCalls } from "./peer-calls.js";
 import type { RegionWatch } from "./region-watch.js";
 import type { ShardTable } from "./shard/shard-table.js";
 
@@ -21,18 +21,18 @@ export type AgeDriverOptions = {
   readonly calls: PeerCalls;
   readonly state: () => ControlState;
   readonly shards: Pick<ShardTable, "get">;
-  readonly regions: Pick<RegionWatch, "asking" | "farVoters">;
+  readonly regions: Pick<RegionWatch, "recordPolls" | "remoteVoters">;
   readonly wake: () => void;
 };
 
-type Call = Parameters<CallServer>[0];
+type Call = Parameters<CallHandler>[0];
 
 /** The first cluster version whose nodes support this request. */
 const version = 2;
 /** Milliseconds between requests to a node. */
 const pollMs = 200;
 /** How long after a read further reads are expected. */
-const readersMs = 10_000;
+const readActivityMs = 10_000;
 /** Milliseconds after which a response is too old to be useful. */
 const responseMs = 5000;
 
@@ -41,7 +41,7 @@ export class AgeDriver {
   readonly #proofs = new AgeProofs();
   readonly #responses: AgeResponses;
   /** Requests received in this turn, awaiting a response. */
-  #open: {
+  #pendingRequests: {
     readonly from: NodeId;
     readonly question: AgeRequest;
     readonly reply: Call["reply"];
@@ -56,7 +56,7 @@ export class AgeDriver {
   /** The primaries of the shards that have a replica on this node. */
   #primaries: ReadonlySet<NodeId> = new Set();
   /** For each node, the shards that it replicates from this primary. */
-  #ledFor: ReadonlyMap<NodeId, readonly ShardId[]> = new Map();
+  #shardsByReplica: ReadonlyMap<NodeId, readonly ShardId[]> = new Map();
 
   constructor(options: AgeDriverOptions) {
     this.#options = options;
@@ -67,22 +67,22 @@ export class AgeDriver {
   tick(now: Instant): void {
     if (this.#options.state().clusterVersion < version) return;
     if (!this.#isDue(now)) {
-      for (const node of this.#expedited) this.#ask(node);
+      for (const node of this.#expedited) this.#poll(node);
     } else {
       this.#requestedAt = now;
-      this.#follow();
+      this.#updateFromMap();
       const { regions } = this.#options;
       // ⚑ other-regions-are-asked
-      const onRequest = new Set([...this.#primaries, ...regions.farVoters]);
-      regions.asking(onRequest, now);
-      for (const node of onRequest) this.#ask(node);
+      const onRequest = new Set([...this.#primaries, ...regions.remoteVoters]);
+      regions.recordPolls(onRequest, now);
+      for (const node of onRequest) this.#poll(node);
     }
     this.#expedited.clear();
   }
 
   /** Whether proofs are needed five times a second. */
   isUsed(now: Instant): boolean {
-    return now - this.#usedAt < readersMs || this.#options.state().settings.home !== "";
+    return now - this.#usedAt < readActivityMs || this.#options.state().settings.home !== "";
   }
 
   #isDue(now: Instant): boolean {
@@ -93,18 +93,18 @@ export class AgeDriver {
 
   /** Accepts another node's request, and responds at the end of the turn. */
   onRequest({ from, payload, reply }: Call): void {
-    this.#open.push({ from, question: ageRequest.decode(payload), reply });
+    this.#pendingRequests.push({ from, question: ageRequest.decode(payload), reply });
     this.#options.wake();
   }
 
   /** Responds to pending requests. Call this after sending the turn's records. */
   respond(): void {
-    if (this.#open.length === 0) return;
-    this.#follow();
-    for (const { from, question, reply } of this.#open) {
+    if (this.#pendingRequests.length === 0) return;
+    this.#updateFromMap();
+    for (const { from, question, reply } of this.#pendingRequests) {
       reply(ageResponse.encode(this.#responseTo(from, question)));
     }
-    this.#open = [];
+    this.#pendingRequests = [];
   }
 
   /** The newest proof that the replica of a shard has reached. */
@@ -117,7 +117,7 @@ export class AgeDriver {
 
   /** An upper bound on the current age of a proof's data, in milliseconds. */
   ageOf(proof: AgeProof): number {
-    return ageOf(proof, this.#present(), this.#options.state().settings.slackMs);
+    return ageOf(proof, this.#readClocks(), this.#options.state().settings.slackMs);
   }
 
   /** Polls a node at the next tick, because readers need fresher proofs for its shards. */
@@ -125,15 +125,15 @@ export class AgeDriver {
     this.#expedited.add(node);
   }
 
-  #present(): RequestTime {
+  #readClocks(): RequestTime {
     const { clock } = this.#options;
     return { now: clock.now(), wall: clock.wall() };
   }
 
-  #ask(to: NodeId): void {
+  #poll(to: NodeId): void {
     const { self, calls, clock } = this.#options;
     // The clocks are read before the request leaves.
-    const requestedAt = this.#present();
+    const requestedAt = this.#readClocks();
     const request = this.#proofs.nextRequest(to);
     if (to === self.node) {
       // A primary that loses its lease may continue as a replica whose staleness is known.
@@ -153,7 +153,7 @@ export class AgeDriver {
   #responseTo(requester: NodeId, request: AgeRequest): ReturnType<AgeResponses["respond"]> {
     const { clock, shards } = this.#options;
     const now = clock.now();
-    const led = this.#ledFor.get(requester) ?? [];
+    const led = this.#shardsByReplica.get(requester) ?? [];
     // Read after the request came: an older position would pass as new ⚑.
     // ⚑ age-answer-in-one-turn
     const positions = led.map((shard) => {
@@ -164,26 +164,26 @@ export class AgeDriver {
   }
 
   /** Derives from the shard map which nodes to poll, and which shards others may ask about. */
-  #follow(): void {
+  #updateFromMap(): void {
     const { self, state, shards: table } = this.#options;
     const { shards, nodes } = state();
     if (shards === this.#shards) return;
     this.#shards = shards;
     const primaries = new Set<NodeId>();
-    const ledFor = new Map<NodeId, ShardId[]>();
+    const shardsByReplica = new Map<NodeId, ShardId[]>();
     for (const shard of shards) {
       const { id, primary } = shard;
       if (primary === undefined || table.get(id) === undefined) continue;
       primaries.add(primary.node);
       if (!sameMember(primary, self)) continue;
       for (const { node } of holdersOf(shard)) {
-        const led = ledFor.get(node);
-        if (led === undefined) ledFor.set(node, [id]);
+        const led = shardsByReplica.get(node);
+        if (led === undefined) shardsByReplica.set(node, [id]);
         else led.push(id);
       }
     }
     this.#primaries = primaries;
-    this.#ledFor = ledFor;
+    this.#shardsByReplica = shardsByReplica;
     this.#responses.retain((node) => nodes.has(node));
     this.#proofs.retain((shard) => table.get(shard) !== undefined);
   }

@@ -7,7 +7,7 @@ import { idRanges } from "../model/id-ranges.js";
 import type { Logger } from "../ports/logger.js";
 
 /** Decisions that need attention. All others were requested, or are part of a recovery. */
-const alarming: ReadonlySet<string> = new Set<HistoryKind>([
+const warningKinds: ReadonlySet<string> = new Set<HistoryKind>([
   "fence",
   "failover",
   "cold-start",
@@ -27,13 +27,13 @@ export function logDecisions(after: ControlState, before: ControlState, logger: 
   if (history === before.history) return;
   const lastLogged = history.findLastIndex(({ index }) => index <= before.appliedIndex);
   for (const row of history.slice(lastLogged + 1)) {
-    const level = alarming.has(row.kind) ? "warn" : "info";
+    const level = warningKinds.has(row.kind) ? "warn" : "info";
     logger[level](row.kind, fieldsOf(row));
   }
 }
 
 /** Decisions that start a new epoch for their shards. The epoch is the entry's index. */
-const installing: ReadonlySet<string> = new Set<HistoryKind>([
+const newEpochKinds: ReadonlySet<string> = new Set<HistoryKind>([
   "install",
   "failover",
   "cold-start",
@@ -47,7 +47,7 @@ const installing: ReadonlySet<string> = new Set<HistoryKind>([
 
 function fieldsOf({ kind, index, shards, from, to, reason }: HistoryRow) {
   return {
-    ...(installing.has(kind) ? { epoch: index } : { index }),
+    ...(newEpochKinds.has(kind) ? { epoch: index } : { index }),
     ...(from === "" ? {} : { from }),
     ...(to === "" ? {} : { to }),
     ...(shards.length === 0 ? {} : { shards: idRanges(shards), shardCount: shards.length }),

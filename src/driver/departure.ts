@@ -21,7 +21,7 @@ export type DepartureOptions = {
 };
 
 /** Milliseconds between checks. */
-const stepMs = 25;
+const pollMs = 25;
 
 /** How long a departing node waits for the others to take over its work. */
 export type Timeouts = {
@@ -37,7 +37,7 @@ export type Timeouts = {
 export function depart(options: DepartureOptions, timeouts: Timeouts, done: () => void): void {
   const { self, raft, clock, timers, state } = options;
   const now = clock.now();
-  const isMissed = state().shards.some((shard) => wouldMiss(shard, self, state()));
+  const isNeeded = state().shards.some((shard) => dependsOnNode(shard, self, state()));
   const { role, leader } = raft.status();
   const nodes = [...state().nodes.values()];
   const isVoter = leader !== undefined && isVoteNeeded(options);
@@ -48,14 +48,14 @@ export function depart(options: DepartureOptions, timeouts: Timeouts, done: () =
     leader !== undefined && state().shards.some((shard) => isLastReplica(shard, self, state()));
   // ⚑ last-copy-stays
   const deadline = isLast ? timeouts.untilCopied : timeouts.until;
-  const isFree = (!isMissed && !isVoter && role !== "leader") || isAlone;
+  const isFree = (!isNeeded && !isVoter && role !== "leader") || isAlone;
   // ⚑ leave-after-hand-over
   if ((isFree && !isAnnouncing(options, leader)) || now >= deadline) {
     done();
     return;
   }
-  if (!isMissed) handLeadership(options, now);
-  timers.after(stepMs, () => depart(options, timeouts, done));
+  if (!isNeeded) transferLeadership(options, now);
+  timers.after(pollMs, () => depart(options, timeouts, done));
 }
 
 /**
@@ -76,7 +76,7 @@ function isActive(node: { readonly state: string } | undefined): boolean {
 /**
  * Whether the node is the shard's primary, or another primary would wait for its acknowledgements.
  */
-function wouldMiss({ primary, inSync }: Shard, self: NodeId, state: ControlState): boolean {
+function dependsOnNode({ primary, inSync }: Shard, self: NodeId, state: ControlState): boolean {
   // A replica is about to take over, perhaps this node.
   if (primary === undefined) return inSync.some((member) => member.node === self);
   if (primary.node === self) return true;
@@ -105,7 +105,7 @@ function isVoteNeeded({ raft, self, state }: DepartureOptions): boolean {
 }
 
 /** Transfers leadership to the voter with the longest log. */
-function handLeadership({ raft, wake }: DepartureOptions, now: Instant): void {
+function transferLeadership({ raft, wake }: DepartureOptions, now: Instant): void {
   const status = raft.status();
   if (status.transferee !== undefined) return;
   // ⚑ successor-can-lead

@@ -17,7 +17,7 @@ export type DuplicateNodeIdsOptions = {
   readonly calls: PeerCalls;
   readonly state: () => ControlState;
   /** Whether this node has no cluster yet and will bootstrap one with the given node. */
-  readonly isBootstrapping: (guest: NodeId) => boolean;
+  readonly isBootstrapping: (peer: NodeId) => boolean;
   /** Whether the leader confirmed this process within a lease. */
   readonly holdsLease: () => boolean;
   /**
@@ -37,16 +37,16 @@ const responseFormat = message(struct({ process: text(), address: text(), holdsL
 /** A connecting process whose node id is already in use by another connected process. */
 type Conflict = {
   /** When the new process last connected. */
-  cameAt: Instant;
+  connectedAt: Instant;
   /** When the first unanswered probe was sent to the existing process. */
   unansweredSince: Instant | undefined;
-  isAsking: boolean;
+  isProbing: boolean;
   refusal: string | undefined;
 };
 
 /** The response timeout, and how long a peer's report of a duplicate id stays valid. */
 const responseMsMax: Duration = 400;
-const doubtMs: Duration = 1500;
+const suspicionMs: Duration = 1500;
 /** The limits on tracked conflicts, and on addresses per node. */
 const conflictsMax = 64;
 const observationsMax = 4;
@@ -72,8 +72,8 @@ export class DuplicateNodeIds {
     this.#options = options;
     const { node, calls, holdsLease, isLeaving } = options;
     const { transport } = node.ports;
-    transport.onMeeting((guest, others) => this.#receive(guest, others));
-    transport.onAdmission?.((by, admission) => this.#received(by, admission));
+    transport.onPeerConnect((peer, others) => this.#receive(peer, others));
+    transport.onAdmission?.((by, admission) => this.#onAdmission(by, admission));
     calls.serve("process", ({ reply }) => {
       const { process = "", address } = node;
       // A process that is shutting down yields its node ID to the newcomer.
@@ -91,7 +91,7 @@ export class DuplicateNodeIds {
     const now = this.#now();
     // ⚑ doubted-voter-is-silent
     return [...this.#conflictReports.values()].some(
-      (reportedAt) => now < after(reportedAt, doubtMs),
+      (reportedAt) => now < after(reportedAt, suspicionMs),
     );
   }
 
@@ -116,7 +116,7 @@ export class DuplicateNodeIds {
     const isOver =
       process === processOf(record.bootId) ||
       command.sealed?.incarnation === incarnation ||
-      (command.storeId === record.storeId && this.#isInPlaceOf(record, process));
+      (command.storeId === record.storeId && this.#isAtRegisteredAddress(record, process));
     // ⚑ living-process-stays
     if (isOver || !this.#options.mayLive({ node, incarnation })) return undefined;
     const reason = `duplicate node id: ${node} may still be running at ${record.address}`;
@@ -124,7 +124,7 @@ export class DuplicateNodeIds {
   }
 
   /** Whether the process responds at the registered address, as its predecessor did. */
-  #isInPlaceOf({ id, address, bootId }: NodeRecord, process: string): boolean {
+  #isAtRegisteredAddress({ id, address, bootId }: NodeRecord, process: string): boolean {
     const facts = this.#options.node.ports.transport.factsOf(id);
     if (facts?.address !== address || facts.process !== process) return false;
     const before = processOf(bootId);
@@ -138,24 +138,24 @@ export class DuplicateNodeIds {
     );
   }
 
-  #receive(guest: PeerProcess, others: readonly PeerProcess[]): Admission {
+  #receive(peer: PeerProcess, others: readonly PeerProcess[]): Admission {
     // Other clusters may use the same ids and still call this address, so learn no addresses from
     // them.
     // ⚑ founder-looks-where-it-was-told
-    if (this.#options.isBootstrapping(guest.node)) return "beside";
-    const admission = this.#evaluate(guest, others);
+    if (this.#options.isBootstrapping(peer.node)) return "beside";
+    const admission = this.#evaluate(peer, others);
     if (admission !== "welcome") return admission;
-    this.#conflicts.delete(guest.process);
-    if (guest.address !== "") this.#options.onArrival(guest.node, guest.address);
+    this.#conflicts.delete(peer.process);
+    if (peer.address !== "") this.#options.onArrival(peer.node, peer.address);
     return admission;
   }
 
-  #evaluate(guest: PeerProcess, others: readonly PeerProcess[]): Admission {
-    const { node, process } = guest;
+  #evaluate(peer: PeerProcess, others: readonly PeerProcess[]): Admission {
+    const { node, process } = peer;
     const record = this.#options.state().nodes.get(node);
     const isRegistered = record !== undefined && processOf(record.bootId) === process;
-    const rivals = others.filter((other) => other.process !== "");
-    if (process === "" || isRegistered || rivals.length === 0) return "welcome";
+    const duplicates = others.filter((other) => other.process !== "");
+    if (process === "" || isRegistered || duplicates.length === 0) return "welcome";
     const now = this.#now();
     const silenceMs = fullLease(this.#options.state().settings);
     const conflict = this.#conflictOf(process, { now, silenceMs });
@@ -163,7 +163,7 @@ export class DuplicateNodeIds {
     const { unansweredSince: since = now } = conflict;
     // ⚑ silent-namesake-goes
     if (now >= after(since, silenceMs)) return "welcome";
-    this.#ask(guest, conflict);
+    this.#probe(peer, conflict);
     return "later";
   }
 
@@ -173,8 +173,8 @@ export class DuplicateNodeIds {
   ): Conflict {
     const existing = this.#conflicts.get(process);
     // The existing process was not probed while the new one was disconnected.
-    if (existing !== undefined && now < after(existing.cameAt, silenceMs)) {
-      existing.cameAt = now;
+    if (existing !== undefined && now < after(existing.connectedAt, silenceMs)) {
+      existing.connectedAt = now;
       return existing;
     }
     this.#conflicts.delete(process);
@@ -182,22 +182,22 @@ export class DuplicateNodeIds {
     if (oldest !== undefined && this.#conflicts.size >= conflictsMax) {
       this.#conflicts.delete(oldest);
     }
-    const fresh = { unansweredSince: undefined, isAsking: false, refusal: undefined };
-    const conflict: Conflict = { cameAt: now, ...fresh };
+    const fresh = { unansweredSince: undefined, isProbing: false, refusal: undefined };
+    const conflict: Conflict = { connectedAt: now, ...fresh };
     this.#conflicts.set(process, conflict);
     return conflict;
   }
 
   /** Sends an identity probe to the connected process with that node id. */
-  #ask({ node, process }: PeerProcess, conflict: Conflict): void {
-    if (conflict.isAsking) return;
-    conflict.isAsking = true;
+  #probe({ node, process }: PeerProcess, conflict: Conflict): void {
+    if (conflict.isProbing) return;
+    conflict.isProbing = true;
     const now = this.#now();
     conflict.unansweredSince ??= now;
     const deadline = after(now, responseMsMax);
     const request = { to: node, method: "process", payload: new Uint8Array(0), deadline } as const;
     this.#options.calls.call({ ...request, decode: responseFormat.decode }, (outcome) => {
-      conflict.isAsking = false;
+      conflict.isProbing = false;
       if (outcome.kind !== "answered" || outcome.answer.process === process) return;
       conflict.unansweredSince = undefined;
       // Only the registered process has a lease. Any other live process may still be replaced.
@@ -209,7 +209,7 @@ export class DuplicateNodeIds {
   }
 
   /** Handles a peer's decision to admit or reject this process. */
-  #received(by: NodeId, admission: Admission): void {
+  #onAdmission(by: NodeId, admission: Admission): void {
     if (admission === "later") {
       this.#conflictReports.set(by, this.#now());
       return;

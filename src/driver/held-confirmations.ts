@@ -7,12 +7,12 @@ import type { Confirmation, Heartbeat } from "../control/lease/message.js";
 import type { NodeId } from "../model/ids.js";
 
 /** The longest gap between heartbeats, as a multiple of the interval. */
-const lateShare = 1.25;
+const intervalTolerance = 1.25;
 
 type Holder = {
   lastContactAt: Instant;
   /** The sequence number of the heartbeat whose confirmation may be deferred; 0 means none. */
-  patientSeq: number;
+  deferrableSeq: number;
   held: Confirmation | undefined;
 };
 
@@ -32,19 +32,20 @@ export class HeldConfirmations {
     const { node, heartbeatSeq, heardSeq } = heartbeat;
     const holder = this.#holders.get(node);
     if (holder === undefined) {
-      this.#holders.set(node, { lastContactAt: now, patientSeq: 0, held: undefined });
+      this.#holders.set(node, { lastContactAt: now, deferrableSeq: 0, held: undefined });
       return;
     }
     const isSteady = heardSeq > 0 && heardSeq === heartbeatSeq - 1;
-    const canWait = isSteady && now - holder.lastContactAt <= lateShare * heartbeatMs;
-    holder.patientSeq = canWait ? heartbeatSeq : 0;
+    const canWait = isSteady && now - holder.lastContactAt <= intervalTolerance * heartbeatMs;
+    holder.deferrableSeq = canWait ? heartbeatSeq : 0;
     holder.lastContactAt = now;
   }
 
   /** Holds a confirmation until `release`. Returns false if it must be sent now. */
   hold(to: NodeId, confirmation: Confirmation): boolean {
     const holder = this.#holders.get(to);
-    if (holder?.patientSeq !== confirmation.heartbeatSeq || holder.held !== undefined) return false;
+    if (holder?.deferrableSeq !== confirmation.heartbeatSeq || holder.held !== undefined)
+      return false;
     if (confirmation.serveAfter.length > 0) return false;
     holder.held = confirmation;
     return true;

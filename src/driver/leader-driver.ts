@@ -53,7 +53,7 @@ export class LeaderDriver {
   #isRecording = false;
   #raising = false;
   /** The last state and membership that the history and the Raft group fully reflect. */
-  #noted: Seen | undefined;
+  #recorded: Seen | undefined;
   #joined: Seen | undefined;
 
   constructor(options: LeaderDriverOptions) {
@@ -83,7 +83,7 @@ export class LeaderDriver {
     this.#bootstrapping = false;
     this.#isRecording = false;
     this.#raising = false;
-    this.#noted = undefined;
+    this.#recorded = undefined;
   }
 
   /** Handles a newly applied state. */
@@ -156,7 +156,7 @@ export class LeaderDriver {
       const mayWait = message.kind === "confirmation" && this.#options.isQuiet();
       if (!mayWait || !this.#held.hold(to, message)) this.#options.send(to, message);
     }
-    if (ready.successor !== undefined) this.#yieldTo(ready.successor, now);
+    if (ready.successor !== undefined) this.#transferLeadership(ready.successor, now);
     for (const divergence of ready.divergences) {
       this.#options.logger.error(
         "a node's Raft state machine has diverged from the leader's (I4)",
@@ -174,7 +174,7 @@ export class LeaderDriver {
     return { self, ids: raft.membership().voters.map(({ id }) => id) };
   }
 
-  #yieldTo(successor: NodeId, now: Instant): void {
+  #transferLeadership(successor: NodeId, now: Instant): void {
     const { raft, logger } = this.#options;
     const hasBegun = raft.transferLeadership(successor, now);
     if (hasBegun) logger.info("transferring Raft leadership to a preferred voter", { successor });
@@ -195,13 +195,13 @@ export class LeaderDriver {
   #recordChanges(now: Instant): void {
     const { machine, raft } = this.#options;
     const seen = { state: machine.state, membership: raft.membership() };
-    if (isSame(this.#noted, seen)) return;
+    if (isSame(this.#recorded, seen)) return;
     const { leader, term } = raft.status();
     const { voters, votersOutgoing } = seen.membership;
     if (this.#isRecording || leader === undefined || votersOutgoing !== undefined) return;
     const note = missingNote(machine.state, { leader, term, voters: voters.map(({ id }) => id) });
     if (note === undefined) {
-      this.#noted = seen;
+      this.#recorded = seen;
       return;
     }
     this.#isRecording = true;

@@ -17,7 +17,7 @@ import type { Metrics } from "../ports/metrics.js";
 import type { ShardTable } from "./shard/shard-table.js";
 
 /** Milliseconds without a lease after which a node counts as partitioned from the majority. */
-const cutOffMs = 1000;
+const partitionedAfterMs = 1000;
 /** How early a heartbeat may be sent in order to share a tick. */
 const earlyMs = 25;
 
@@ -44,7 +44,7 @@ export class LeaseDriver {
   #confirmedAt: Instant = longAgo;
   #held = false;
   /** When this process had to stop serving its shards; undefined while it is serving. */
-  #silentSince: Instant | undefined;
+  #notServingSince: Instant | undefined;
 
   constructor(options: LeaseDriverOptions) {
     this.#options = options;
@@ -100,7 +100,7 @@ export class LeaseDriver {
   isCutOff(): boolean {
     const { leaseMs, home } = this.#options.state().settings;
     if (home === "" || this.#confirmedAt === longAgo) return false;
-    return this.#options.clock.now() - this.#confirmedAt > leaseMs + cutOffMs;
+    return this.#options.clock.now() - this.#confirmedAt > leaseMs + partitionedAfterMs;
   }
 
   /** Handles gained and lost shards, and changed settings. */
@@ -122,7 +122,7 @@ export class LeaseDriver {
   }
 
   #take(shard: Shard, now: Instant): void {
-    this.#waits.learned(shard, now);
+    this.#waits.begin(shard, now);
     // An early heartbeat lets the leader report sooner how much of the wait is left.
     if (shard.takeover === "fenced") this.expedite();
   }
@@ -213,14 +213,14 @@ export class LeaseDriver {
     if (this.#options.shards().isSealed) return;
     const held = this.#held;
     this.#held = this.#holdsAt(now);
-    if (this.#held && this.#silentSince !== undefined) {
-      logger.info("lease regained; serving shards again", { afterMs: now - this.#silentSince });
-      this.#silentSince = undefined;
+    if (this.#held && this.#notServingSince !== undefined) {
+      logger.info("lease regained; serving shards again", { afterMs: now - this.#notServingSince });
+      this.#notServingSince = undefined;
     }
     if (this.#held || !held || this.#leaving) return;
     const led = state().shards.filter(({ primary }) => sameMember(primary, self));
     if (led.length === 0) return;
-    this.#silentSince = now;
+    this.#notServingSince = now;
     const shards = idRanges(led.map(({ id }) => id));
     const reason = "no Raft leader renewed the lease";
     const fields = { leader: leader() ?? "none", shards, shardCount: led.length, reason };

@@ -126,7 +126,7 @@ export class NodeDriver {
     this.#duplicates = new DuplicateNodeIds({
       ...asking,
       node: options,
-      isBootstrapping: (guest) => this.#isBootstrappingWith(guest),
+      isBootstrapping: (peer) => this.#isBootstrappingWith(peer),
       holdsLease: () => this.holdsLease(),
       isLeaving: () => this.#leaving,
       mayLive: (member) => this.#leaderDriver.mayLive(member),
@@ -382,7 +382,7 @@ export class NodeDriver {
 
   /** Whether this node is partitioned from another one, which is in another region. */
   isCutOffFrom(node: NodeId): boolean {
-    return this.isCutOff() && this.#process?.regions.isFar(node) === true;
+    return this.isCutOff() && this.#process?.regions.isRemote(node) === true;
   }
 
   /** The number of reads served by a local replica instead of the primary. */
@@ -536,7 +536,7 @@ export class NodeDriver {
     const payload = kind === "replication" ? borrowed : new Uint8Array(borrowed);
     switch (kind) {
       case "raft":
-        if (this.#duplicates.isSuspected || this.#bootstrap.holdsBack(payload)) return;
+        if (this.#duplicates.isSuspected || this.#bootstrap.isPremature(payload)) return;
         this.#raftDriver.receive(payload, now);
         return;
       case "lease":
@@ -552,7 +552,7 @@ export class NodeDriver {
         this.calls.receiveCall(from, payload);
         return;
       case "answer":
-        this.calls.receiveAnswer(from, payload);
+        this.calls.receiveResponse(from, payload);
         return;
     }
   }

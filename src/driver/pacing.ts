@@ -15,7 +15,7 @@ import type { Pace } from "./ticker.js";
 /** The first cluster version in which all nodes expect an idle leader's infrequent heartbeats. */
 const idleSince = 3;
 /** How long an idle node's heartbeat waits to be sent with a response to the leader. */
-const followMs = 50;
+const piggybackMs = 50;
 /** A process at this utilization does not count as idle, even if nothing changes. */
 const quietShareMax = 0.05;
 
@@ -97,6 +97,6 @@ export class Pacing {
   dueAt(process: RegisteredProcess | undefined, pace: Pace): Instant {
     const leaseAt = process?.leases.dueAt ?? longAgo;
     const isWoken = pace === "quiet" && this.#node.leader !== this.#node.self;
-    return earlier(isWoken ? after(leaseAt, followMs) : leaseAt, this.#raft.dueAt);
+    return earlier(isWoken ? after(leaseAt, piggybackMs) : leaseAt, this.#raft.dueAt);
   }
 }

@@ -25,7 +25,7 @@ export type CallOutcome<Result> =
  * Serves one method. It must call `reply` once, or once for each part of its response. `remaining`
  * is how long the caller will still wait.
  */
-export type CallServer = (call: {
+export type CallHandler = (call: {
   readonly from: NodeId;
   readonly payload: Uint8Array;
   readonly remaining: Duration;
@@ -98,7 +98,7 @@ type Pending = {
 };
 
 type OpenCall<Result = unknown> = {
-  readonly question: PeerCall<Result>;
+  readonly request: PeerCall<Result>;
   readonly done: (outcome: CallOutcome<Result>) => void;
   /** The last reason passed to `onResend`. */
   resend: ResendReason | undefined;
@@ -136,7 +136,7 @@ const lateMs: Duration = 30_000;
 export class PeerCalls {
   readonly #transport: Pick<PeerTransport, "send" | "factsOf">;
   readonly #clock: Clock;
-  readonly #servers = new Map<CallMethod, CallServer>();
+  readonly #handlers = new Map<CallMethod, CallHandler>();
   readonly #pending = new Map<number, Pending>();
   /** Timed-out calls whose callers still need a late response. */
   readonly #lateResponses = new Map<number, LateResponse>();
@@ -163,7 +163,7 @@ export class PeerCalls {
         this.call(request, ({ kind }) => done(kind === "answered"));
       },
       deliver: (from, kind, payload) =>
-        kind === "call" ? this.#serveCall(from, payload) : this.receiveAnswer(from, payload),
+        kind === "call" ? this.#serveCall(from, payload) : this.receiveResponse(from, payload),
     });
     this.serve("message-part", ({ from, payload, reply }) =>
       this.#large.receive(from, payload, reply),
@@ -205,18 +205,18 @@ export class PeerCalls {
   #reportLost(peer: NodeId, lastCall: number): void {
     for (const [id, { call }] of this.#pending) {
       if (id > lastCall) break;
-      if (call?.question.to === peer) requestResend(call, "lost");
+      if (call?.request.to === peer) requestResend(call, "lost");
     }
   }
 
   /** Registers a method's handler. */
-  serve(method: CallMethod, server: CallServer): void {
-    this.#servers.set(method, server);
+  serve(method: CallMethod, server: CallHandler): void {
+    this.#handlers.set(method, server);
   }
 
   /** Calls a peer. Calls `done` exactly once, at the deadline at the latest. */
-  call<Result>(question: PeerCall<Result>, done: (outcome: CallOutcome<Result>) => void): void {
-    const { to, method, deadline, serveBy = deadline, payload } = question;
+  call<Result>(request: PeerCall<Result>, done: (outcome: CallOutcome<Result>) => void): void {
+    const { to, method, deadline, serveBy = deadline, payload } = request;
     const remaining = serveBy - this.#clock.now();
     const count = this.#counts.get(to) ?? 0;
     if (remaining <= 0 || count >= limits.peerCallsMax) {
@@ -224,7 +224,7 @@ export class PeerCalls {
       return;
     }
     const id = ++this.#lastId;
-    const call: OpenCall<Result> = { question, done, resend: undefined };
+    const call: OpenCall<Result> = { request, done, resend: undefined };
     const pending: Pending = { call: call as OpenCall };
     this.#pending.set(id, pending);
     this.#counts.set(to, count + 1);
@@ -234,7 +234,7 @@ export class PeerCalls {
   }
 
   #close(id: number, pending: Pending): void {
-    const to = pending.call?.question.to;
+    const to = pending.call?.request.to;
     if (to === undefined) return;
     pending.call = undefined;
     this.#pending.delete(id);
@@ -252,7 +252,7 @@ export class PeerCalls {
     const id = reader.varint();
     const method = methods[reader.u8()];
     const remaining = reader.varint();
-    const server = method === undefined ? undefined : this.#servers.get(method);
+    const server = method === undefined ? undefined : this.#handlers.get(method);
     if (server === undefined) return;
     const reply = (response: Uint8Array): void => {
       const writer = new Writer(response.length + 12).varint(id).raw(response);
@@ -262,7 +262,7 @@ export class PeerCalls {
   }
 
   /** Handles a peer's "answer" message. @throws {DecodeError} when it is malformed */
-  receiveAnswer(from: NodeId, payload: Uint8Array): void {
+  receiveResponse(from: NodeId, payload: Uint8Array): void {
     const reader = new Reader(payload);
     const id = reader.varint();
     const pending = this.#pending.get(id);
@@ -273,16 +273,16 @@ export class PeerCalls {
       }
       return;
     }
-    const { question, done } = pending.call;
-    if (question.to !== from) return;
-    if (question.isComplete === undefined) this.#close(id, pending);
-    answered(question, reader.raw(reader.remaining), done);
-    if (question.isComplete?.() === true) this.#close(id, pending);
+    const { request, done } = pending.call;
+    if (request.to !== from) return;
+    if (request.isComplete === undefined) this.#close(id, pending);
+    deliverResponse(request, reader.raw(reader.remaining), done);
+    if (request.isComplete?.() === true) this.#close(id, pending);
   }
 
   /** Whether any call other than periodic polling is in flight. */
   get isAwaited(): boolean {
-    for (const { call } of this.#pending.values()) if (call?.question.method !== "age") return true;
+    for (const { call } of this.#pending.values()) if (call?.request.method !== "age") return true;
     return false;
   }
 
@@ -293,7 +293,7 @@ export class PeerCalls {
     for (const [id, pending] of this.#pending) {
       const { call } = pending;
       if (call === undefined) continue;
-      const { to, deadline, late, decode, isOverdue } = call.question;
+      const { to, deadline, late, decode, isOverdue } = call.request;
       if (deadline > now) {
         if (call.resend === undefined && isOverdue?.(now) === true) requestResend(call, "overdue");
         continue;
@@ -334,13 +334,13 @@ function encodeCall(
 function requestResend(call: OpenCall | undefined, reason: ResendReason): void {
   if (call === undefined || call.resend === "lost") return;
   call.resend = reason;
-  call.question.onResend?.(reason);
+  call.request.onResend?.(reason);
 }
 
 /**
  * @throws {DecodeError} after notifying the caller, so that the malformed response is reported too
  */
-function answered<Result>(
+function deliverResponse<Result>(
   request: PeerCall<Result>,
   payload: Uint8Array,
   done: (outcome: CallOutcome<Result>) => void,

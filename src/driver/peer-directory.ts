@@ -52,7 +52,7 @@ export class PeerDirectory {
     const own = nodes.get(self.id)?.region;
     if (own === undefined) return;
     for (const { id, region } of nodes.values()) {
-      ports.transport.setFar?.(id, clusterVersion >= 2 && region !== own);
+      ports.transport.setRemote?.(id, clusterVersion >= 2 && region !== own);
     }
   }
 

@@ -42,21 +42,21 @@ export class RegionWatch {
    * The voters in other regions, which are also polled. While one responds, this node's region is
    * not partitioned, even if all primaries are unresponsive.
    */
-  get farVoters(): readonly NodeId[] {
+  get remoteVoters(): readonly NodeId[] {
     const { settings } = this.#options.state();
-    return settings.home === "" ? [] : this.#options.voters().filter((id) => this.isFar(id));
+    return settings.home === "" ? [] : this.#options.voters().filter((id) => this.isRemote(id));
   }
 
   /** Whether the node is in another region. */
-  isFar(node: NodeId): boolean {
+  isRemote(node: NodeId): boolean {
     const { nodes } = this.#options.state();
     const [own, other] = [nodes.get(this.#options.self), nodes.get(node)];
     return own !== undefined && other !== undefined && own.region !== other.region;
   }
 
   /** Records that these nodes are being polled. */
-  asking(nodes: Iterable<NodeId>, now: Instant): void {
-    this.#requested = new Set([...nodes].filter((node) => this.isFar(node)));
+  recordPolls(nodes: Iterable<NodeId>, now: Instant): void {
+    this.#requested = new Set([...nodes].filter((node) => this.isRemote(node)));
     for (const node of this.#silentSince.keys())
       if (!this.#requested.has(node)) this.#silentSince.delete(node);
     for (const node of this.#requested)
@@ -77,22 +77,22 @@ export class RegionWatch {
     }
     const before = this.#isCutOff;
     // ⚑ silence-is-a-cut
-    this.#isCutOff = this.#isSilentElsewhere(now) && !this.#isMajorityHere();
+    this.#isCutOff = this.#areOtherRegionsSilent(now) && !this.#hasLocalMajority();
     if (this.#isCutOff === before) return;
     const { logger } = this.#options;
     if (before) logger.info("region partition healed");
     else logger.warn("region is partitioned from all others; rejecting writes");
   }
 
-  #isSilentElsewhere(now: Instant): boolean {
+  #areOtherRegionsSilent(now: Instant): boolean {
     if (!this.#hasContact || this.#options.state().settings.home === "") return false;
     if (this.#requested.size === 0 || this.#silentSince.size < this.#requested.size) return false;
     for (const since of this.#silentSince.values()) if (now - since < silentMsMin) return false;
     return true;
   }
 
-  #isMajorityHere(): boolean {
+  #hasLocalMajority(): boolean {
     const { voters } = this.#options;
-    return this.farVoters.length < voters().length / 2;
+    return this.remoteVoters.length < voters().length / 2;
   }
 }

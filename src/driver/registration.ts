@@ -40,7 +40,7 @@ export class Registration {
   /** The random id of this process, and the number of times that it has registered anew. */
   readonly #process: string;
   #bootId: string;
-  #beginnings = 0;
+  #restarts = 0;
   /** The checkpoint summary to register with; see {@link Restart}. */
   #sealed: (() => SealedReplicas | undefined) | undefined;
   #wasRegistered = false;
@@ -82,7 +82,7 @@ export class Registration {
   restart(): void {
     this.#sealed = undefined;
     this.#wasRegistered = false;
-    this.#bootId = `${this.#process}/${++this.#beginnings}`;
+    this.#bootId = `${this.#process}/${++this.#restarts}`;
     this.#busyUntil = longAgo;
   }
 

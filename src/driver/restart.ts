@@ -27,7 +27,7 @@ export const checkpointSummary = message(
 );
 
 /** The timeout for reading the next part of the checkpoint. */
-const silenceMs: Duration = 30_000;
+const readTimeoutMs: Duration = 30_000;
 const unusable = "cannot read the shutdown checkpoint; starting empty";
 
 type RestartPorts = Pick<NodePorts, "checkpoints" | "clock" | "logger">;
@@ -36,7 +36,7 @@ type RestartPorts = Pick<NodePorts, "checkpoints" | "clock" | "logger">;
 export class Restart {
   readonly #ports: RestartPorts;
   readonly #onDamage: () => void;
-  #left: ReturnType<typeof checkpointSummary.decode> | undefined;
+  #previous: ReturnType<typeof checkpointSummary.decode> | undefined;
   /** The shards whose replicas are being read, and when the last part came. */
   #reading: { readonly shards: ShardTable; lastContactAt: Instant } | undefined;
 
@@ -44,12 +44,12 @@ export class Restart {
   constructor(ports: RestartPorts, onDamage: () => void) {
     this.#ports = ports;
     this.#onDamage = onDamage;
-    this.#left = this.#summary();
+    this.#previous = this.#summary();
   }
 
   /** The checkpointed replicas, if they belong to this cluster, for the registration. */
   replicasOf(cluster: ClusterId | undefined): SealedReplicas | undefined {
-    const left = this.#left;
+    const left = this.#previous;
     // A node without a Raft log may not know its cluster yet; the store ID also identifies it.
     return cluster === undefined || left?.clusterId === cluster ? left?.copies : undefined;
   }
@@ -57,24 +57,24 @@ export class Restart {
   /** The last record of a checkpointed replica that is still being read. For checkers. */
   lastOf(shard: ShardId): Sequence | undefined {
     if (this.#reading === undefined) return undefined;
-    return this.#left?.copies.copies.find((replica) => replica.shard === shard)?.last;
+    return this.#previous?.copies.copies.find((replica) => replica.shard === shard)?.last;
   }
 
   /** Reads the replicas with which this process was registered into its shards. */
   read(shards: ShardTable, state: ControlState): void {
     const { checkpoints, clock, logger } = this.#ports;
-    const left = this.#left;
+    const left = this.#previous;
     if (left === undefined || checkpoints === undefined) return;
     const awaited = this.#awaited(shards.self, state);
     if (awaited.length === 0) {
-      this.#left = undefined;
+      this.#previous = undefined;
       const isForeign = left.clusterId !== state.clusterId;
       const reason = isForeign ? "it belongs to another cluster" : "it is outdated";
       logger.info("shutdown checkpoint ignored", { reason });
       return;
     }
-    const awayMs = Math.floor(clock.wall() - left.wall);
-    if (awayMs < 0) {
+    const downtimeMs = Math.floor(clock.wall() - left.wall);
+    if (downtimeMs < 0) {
       logger.warn("the clock moved backwards during the downtime; expiring all items with a TTL");
     }
     shards.awaitReplicas(awaited);
@@ -84,7 +84,7 @@ export class Restart {
       (shard) => shards.openAwaited(shard),
       (store, replica) => {
         if (replica.isPartial) partial++;
-        shards.restore(store, aged(replica, awayMs), clock.now());
+        shards.restore(store, aged(replica, downtimeMs), clock.now());
       },
       (shard) => shards.isReading(shard),
     );
@@ -97,7 +97,7 @@ export class Restart {
         reader.take(part);
         return true;
       } catch (error) {
-        this.#giveUp(error instanceof Error ? error.message : String(error));
+        this.#abandon(error instanceof Error ? error.message : String(error));
         return false;
       }
     };
@@ -107,12 +107,16 @@ export class Restart {
       reader.finish();
       const reason = shards.missing() && (error?.message ?? shards.missing());
       if (reason !== undefined) {
-        this.#giveUp(reason);
+        this.#abandon(reason);
         return;
       }
       this.#reading = undefined;
       const tookMs = Math.round(clock.now() - startedAt);
-      logger.info("shutdown checkpoint restored", { shards: awaited.length, awayMs, tookMs });
+      logger.info("shutdown checkpoint restored", {
+        shards: awaited.length,
+        awayMs: downtimeMs,
+        tookMs,
+      });
       if (error === undefined) checkpoints.discard?.();
       if (partial === 0) return;
       const why = error?.message ?? reader.shortage ?? "the checkpoint was cut short";
@@ -123,8 +127,8 @@ export class Restart {
   /** Times out an unresponsive disk, since other nodes are waiting for these replicas. */
   tick(now: Instant): void {
     const lastContactAt = this.#reading?.lastContactAt;
-    if (lastContactAt === undefined || now < after(lastContactAt, silenceMs)) return;
-    this.#giveUp(`the disk has not responded for ${silenceMs / 1000} s`);
+    if (lastContactAt === undefined || now < after(lastContactAt, readTimeoutMs)) return;
+    this.#abandon(`the disk has not responded for ${readTimeoutMs / 1000} s`);
   }
 
   /** Abandons the restore, because the process that it was for has been replaced. */
@@ -133,9 +137,9 @@ export class Restart {
     this.#reading = undefined;
   }
 
-  #giveUp(reason: string): void {
+  #abandon(reason: string): void {
     this.#reading = undefined;
-    this.#left = undefined;
+    this.#previous = undefined;
     this.#ports.logger.warn(unusable, { reason });
     this.#onDamage();
   }
@@ -176,7 +180,7 @@ export class Restart {
     const format = isOrdered ? formats.unevictableFirst : formats.byShard;
     let whole = 0;
     /** Returns whether all parts were written. */
-    function* inTime(some: Generator<Uint8Array>): Generator<Uint8Array, boolean> {
+    function* untilDeadline(some: Generator<Uint8Array>): Generator<Uint8Array, boolean> {
       while (!isCutShort()) {
         const next = some.next();
         if (next.done === true) return true;
@@ -186,10 +190,10 @@ export class Restart {
     }
     function* parts(): Generator<Uint8Array> {
       for (const { copy, parts: own } of sealed) {
-        if (yield* inTime(isOrdered ? own.essential : own.whole)) copies.push(copy);
+        if (yield* untilDeadline(isOrdered ? own.essential : own.whole)) copies.push(copy);
       }
       for (const { parts: own } of sealed) {
-        if (!isOrdered || (yield* inTime(own.evictable))) whole++;
+        if (!isOrdered || (yield* untilDeadline(own.evictable))) whole++;
       }
       const { incarnation } = shards.self;
       const all = { incarnation, copies };
@@ -243,8 +247,8 @@ export class Restart {
  * Advances a restored replica's clock by the downtime. If that is unknown, everything with a TTL
  * expires.
  */
-function aged(replica: RestoredReplica, awayMs: number): RestoredReplica {
-  const passed = awayMs < 0 ? limits.ttlMsMax : awayMs;
+function aged(replica: RestoredReplica, downtimeMs: number): RestoredReplica {
+  const passed = downtimeMs < 0 ? limits.ttlMsMax : downtimeMs;
   const time = (replica.time + passed) as ShardTime;
   return { ...replica, time, outageMs: (replica.outageMs ?? 0) + passed };
 }

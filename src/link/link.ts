@@ -290,7 +290,7 @@ export class Link {
         } else done(error ?? true);
       });
     } else if (task.kind === "position") {
-      this.#ports.position(finish<LogPosition>((at, now) => lane.positioned(at, now)));
+      this.#ports.position(finish<LogPosition>((at, now) => lane.onPosition(at, now)));
     } else {
       const { replica } = task;
       const done = finish<LogPosition>((at, now) => lane.replayed(replica, at, now));

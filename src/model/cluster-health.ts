@@ -66,10 +66,10 @@ export type ClusterHealth = {
 };
 
 /** A severe problem makes the cluster unhealthy. */
-type Problem = { readonly text: string; readonly isGrave: boolean };
+type Problem = { readonly text: string; readonly isSevere: boolean };
 
-const severe = (text: string): Problem => ({ text, isGrave: true });
-const notice = (text: string): Problem => ({ text, isGrave: false });
+const severe = (text: string): Problem => ({ text, isSevere: true });
+const notice = (text: string): Problem => ({ text, isSevere: false });
 
 export function healthOf(facts: HealthFacts): ClusterHealth {
   const { total, serving, unserved } = facts.shards;
@@ -92,7 +92,7 @@ export function healthOf(facts: HealthFacts): ClusterHealth {
   const texts = problems.map(({ text }) => text);
   const isServing = serving === total;
   return {
-    isHealthy: isServing && !problems.some(({ isGrave }) => isGrave),
+    isHealthy: isServing && !problems.some(({ isSevere }) => isSevere),
     isFlawless: isServing && problems.length === 0,
     summary: [serve, ...texts].join("; "),
     problems: isServing ? texts : [serve, ...texts],

@@ -14,19 +14,19 @@ import { CacheError } from "./cache-error.js";
 export type ClusterVersion = number;
 
 /** The cluster versions that a node supports, both included. */
-export type SpokenVersions = {
+export type SupportedVersions = {
   readonly oldest: ClusterVersion;
   readonly newest: ClusterVersion;
 };
 
 /** The first release began at 1, and its clusters are still upgraded directly. */
-export const spokenVersions: SpokenVersions = { oldest: 1, newest: 5 };
+export const spokenVersions: SupportedVersions = { oldest: 1, newest: 5 };
 
 /** From this version on, a cluster can start at a version, or rise to it from any earlier one. */
 export const directVersionsSince = 5;
 
-export function speaks(spoken: SpokenVersions, version: ClusterVersion): boolean {
-  return spoken.oldest <= version && version <= spoken.newest;
+export function supportsVersion(supported: SupportedVersions, version: ClusterVersion): boolean {
+  return supported.oldest <= version && version <= supported.newest;
 }
 
 /** The refusal of a request that needs a later cluster version. */

@@ -19,11 +19,11 @@ export function matchesGlob(pattern: Uint8Array, key: Uint8Array): boolean {
   /**
    * The pattern position after the last star, and the first input byte that it has not consumed.
    */
-  let behindStar = -1;
+  let afterStar = -1;
   let covered = 0;
   while (seen < key.length) {
     if (pattern[at] === star) {
-      behindStar = ++at;
+      afterStar = ++at;
       covered = seen;
       continue;
     }
@@ -31,8 +31,8 @@ export function matchesGlob(pattern: Uint8Array, key: Uint8Array): boolean {
     if (next >= 0) {
       at = next;
       seen++;
-    } else if (behindStar >= 0) {
-      at = behindStar;
+    } else if (afterStar >= 0) {
+      at = afterStar;
       seen = ++covered;
     } else return false;
   }

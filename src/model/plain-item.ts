@@ -9,7 +9,11 @@ import type { ClientId, NamespaceId, Sequence, ShardTime } from "./ids.js";
 import type { WriteConcern } from "./namespace-config.js";
 
 export const noTags: readonly string[] = [];
-const storedForGood: MutationOutcome = { status: "STORED", value: 0, expiresAt: 0 as ShardTime };
+const storedWithoutExpiry: MutationOutcome = {
+  status: "STORED",
+  value: 0,
+  expiresAt: 0 as ShardTime,
+};
 const always = { kind: "none" } as const;
 
 /** The client of a set that cannot be retried. */
@@ -123,7 +127,9 @@ export class PlainItem implements SetRecord, Dedupe {
 
   get outcome(): MutationOutcome {
     const { expiresAt, replyCode: value } = this;
-    return expiresAt === 0 && value === 0 ? storedForGood : { status: "STORED", value, expiresAt };
+    return expiresAt === 0 && value === 0
+      ? storedWithoutExpiry
+      : { status: "STORED", value, expiresAt };
   }
 
   get kind(): "set" {

@@ -435,13 +435,13 @@ export type ShardStore = {
    * except what another replica's tables replace. Then apply the common records and import those
    * tables.
    */
-  giveUpAfter(sequence: Sequence): void;
+  rollBackAfter(sequence: Sequence): void;
   /** Replaces all tables. @throws {DecodeError} when the bytes are not a table export */
   importTables(bytes: Uint8Array): void;
 
   clear(): void;
   /**
-   * Empties the store, but sets the current items aside for {@link takeBack}. Returns false,
+   * Empties the store, but sets the current items aside for {@link restoreItem}. Returns false,
    * without effect, if some nodes do not support comparing items.
    */
   setAside(): boolean;
@@ -451,7 +451,7 @@ export type ShardStore = {
     max: number,
   ): { readonly items: readonly RetainedItem[]; readonly to: number };
   /** Restores an item unchanged. Returns false if it was not set aside. */
-  takeBack(hash: number): boolean;
+  restoreItem(hash: number): boolean;
   /** Call this once all items have arrived. Frees those that are still set aside. */
   complete(last: Sequence): void;
   /** Whether all nodes compare items in a full catch-up. */
@@ -470,7 +470,7 @@ export type ShardStore = {
    * budgets; before the first call, a shard has only its own shares.
    * @param isReleased whether a handover has begun, so that no other shard may evict its items
    */
-  countFor(leads: boolean, isReleased?: boolean): void;
+  setPrimary(leads: boolean, isReleased?: boolean): void;
   /**
    * Sets a primary's memory accounts: one per node with a replica, the local node last. Other
    * replicas have none.
@@ -492,7 +492,7 @@ export type StorePart = { readonly shard: ShardId; readonly slots: SlotRange };
 /** Estimates the misses that the node's primaries would have at other namespace sizes. */
 export type CurveObserver = {
   /** Advances time by `ms`. Call this once a second; the first call starts the observer. */
-  pass(ms: number): void;
+  advance(ms: number): void;
   counts(): ReadonlyMap<NamespaceId, CurveCounts>;
   /** The approximate memory usage. */
   readonly tableBytes: number;
@@ -527,7 +527,7 @@ export type CacheEngine = {
     at: Pick<Merge, "last" | "time">,
   ): ShardStore;
   /** Follows the rules of this cluster version from now on; before the first call, the newest. */
-  speak(version: ClusterVersion): void;
+  setClusterVersion(version: ClusterVersion): void;
   readonly curves: CurveObserver;
   /** A sample of the hits since the last `take`: the hashes of their keys, by shard. */
   readonly reads: { readonly isEmpty: boolean; take(): ReadonlyMap<ShardId, readonly number[]> };
@@ -551,7 +551,7 @@ export type CacheEngine = {
   /** Whether a shared budget is exceeded, or a write is waiting for space in one. */
   readonly isCrowded: boolean;
   /** Call this when {@link ShardStore.overflow} has nothing more to evict in any local shard. */
-  endCrowding(): void;
+  finishEviction(): void;
   /**
    * Applies a change to the node's set of primaries. If shared budgets are then exceeded, eviction
    * is deferred until {@link endOverdrafts}. Returns whether that call is needed.

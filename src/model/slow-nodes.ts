@@ -13,13 +13,13 @@ export type NodeDelays = {
   readonly isShedding: boolean;
 };
 
-type Finding = { readonly text: string; readonly isGrave: boolean };
+type Finding = { readonly text: string; readonly isSevere: boolean };
 
 /**
  * A node is slow if its event loop delay reaches both this value and this multiple of its peers'
  * median.
  */
-const slow = { fromMs: 25, times: 5, graveFromMs: 200 };
+const slow = { fromMs: 25, times: 5, severeFromMs: 200 };
 const queuedFromMs = 1000;
 
 export function slowNodeProblems(delays: readonly NodeDelays[]): Finding[] {
@@ -30,16 +30,16 @@ export function slowNodeProblems(delays: readonly NodeDelays[]): Finding[] {
     const peersMs = peers[(peers.length - 1) >> 1]?.eventLoopMs;
     if (peersMs !== undefined && eventLoopMs >= Math.max(slow.fromMs, peersMs * slow.times)) {
       const text = `${id} is slow: its event loop lags ${eventLoopMs} ms, its peers' ${peersMs} ms`;
-      findings.push({ text, isGrave: eventLoopMs >= slow.graveFromMs });
+      findings.push({ text, isSevere: eventLoopMs >= slow.severeFromMs });
     }
     if (isShedding || queueMs >= queuedFromMs) {
       const shed = isShedding ? ", and some are rejected" : "";
       const text = `${id} or its link is overloaded: requests queue for ${queueMs} ms${shed}`;
-      findings.push({ text, isGrave: true });
+      findings.push({ text, isSevere: true });
     }
     if (replicationMs >= queuedFromMs) {
       const text = `replication from ${id} is overloaded: writes queue for ${replicationMs} ms`;
-      findings.push({ text, isGrave: true });
+      findings.push({ text, isSevere: true });
     }
     return findings;
   });

@@ -1,7 +1,7 @@
 // The interface for messages between nodes. They arrive at most once, and in no particular order
 // across priority classes (lanes).
 
-import type { ClusterVersion, SpokenVersions } from "../model/cluster-version.js";
+import type { ClusterVersion, SupportedVersions } from "../model/cluster-version.js";
 import type { ClusterId, NodeId } from "../model/ids.js";
 
 /** The core that a message belongs to. The payload is in that core's own encoding. */
@@ -18,7 +18,7 @@ export type PeerMessage = {
 
 /** The information that a node sends to its peers when a connection begins. */
 export type PeerFacts = {
-  readonly versions: SpokenVersions;
+  readonly versions: SupportedVersions;
   /** Whether its operator asked not to raise the cluster version automatically. */
   readonly holdsVersion: boolean;
   /** The random id of the process; absent means an earlier release. */
@@ -67,7 +67,7 @@ export type PeerTransport = {
    */
   setAddress(node: NodeId, ...addresses: readonly string[]): void;
   /** Sets whether a node is in another region, so that messages to it should be compressed. */
-  setFar?(node: NodeId, isFar: boolean): void;
+  setRemote?(node: NodeId, isRemote: boolean): void;
   /** Sets the duration of leases. With long ones, an unresponsive peer is disconnected later. */
   setLease?(ms: number): void;
   /** Bytes sent to a node so far, as they crossed the network. */
@@ -77,7 +77,7 @@ export type PeerTransport = {
    * connected processes with the same node id. Call this once; without a callback, all are
    * admitted.
    */
-  onMeeting(receive: (guest: PeerProcess, others: readonly PeerProcess[]) => Admission): void;
+  onPeerConnect(receive: (peer: PeerProcess, others: readonly PeerProcess[]) => Admission): void;
   /** Sets the listener for peers' decisions on admitting this process. Call this once. */
   onAdmission?(receive: (by: NodeId, admission: Admission) => void): void;
   /**

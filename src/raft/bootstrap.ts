@@ -45,7 +45,7 @@ export type BootstrapStep =
    * Disks were lost before the group started. Persist the promise never to bootstrap with them, and
    * the remaining agreement, then call `gaveUp`.
    */
-  | ({ readonly kind: "give-up" } & GivenUp)
+  | ({ readonly kind: "give-up" } & BootstrapPromises)
   /** Start the group: all voters have agreed, or one has irrevocably started. */
   | { readonly kind: "begin"; readonly voters: readonly GroupMember[] }
   /** The group exists without this store: remember its voters, and follow. */
@@ -57,7 +57,7 @@ export type BootstrapStep =
 const goneMax = 32;
 
 /** The state that an initial voter persists across restarts. */
-export type GivenUp = {
+export type BootstrapPromises = {
   /** The voters that it agreed to. */
   readonly agreed: readonly GroupMember[] | undefined;
   /** Initial voters whose disks are lost. This node never bootstraps with them. */
@@ -77,7 +77,7 @@ export class ClusterBootstrap {
    * The peers that each other initial voter has reached; undefined if its release does not report
    * them.
    */
-  readonly #meetings = new Map<NodeId, readonly GroupMember[] | undefined>();
+  readonly #reachedPeers = new Map<NodeId, readonly GroupMember[] | undefined>();
   /** The addresses by which this node is known. */
   readonly #addresses: readonly string[];
   #agreed: readonly GroupMember[] | undefined;
@@ -90,7 +90,7 @@ export class ClusterBootstrap {
       agreed,
       gone = [],
       addresses = [],
-    }: Partial<GivenUp> & { readonly addresses?: readonly string[] } = {},
+    }: Partial<BootstrapPromises> & { readonly addresses?: readonly string[] } = {},
   ) {
     this.#self = self;
     this.#names = names.toSorted();
@@ -137,7 +137,7 @@ export class ClusterBootstrap {
 
   /** Records another initial voter's request; undefined if it was empty. */
   onRequest(from: NodeId, request: BootstrapRequest | undefined): void {
-    this.#meetings.set(from, request?.met);
+    this.#reachedPeers.set(from, request?.met);
   }
 
   /**
@@ -153,7 +153,7 @@ export class ClusterBootstrap {
    * Records that a node did not respond. Its store may have changed since, but an agreement stays
    * valid.
    */
-  silent(from: NodeId): void {
+  onTimeout(from: NodeId): void {
     if (freshOf(this.#statuses.get(from)) !== undefined) this.#statuses.delete(from);
   }
 
@@ -163,7 +163,7 @@ export class ClusterBootstrap {
   }
 
   /** Call this once the promise never to bootstrap with these members is durable. */
-  gaveUp({ agreed, gone }: GivenUp): void {
+  gaveUp({ agreed, gone }: BootstrapPromises): void {
     this.#agreed = agreed;
     this.#gone = gone;
   }
@@ -246,7 +246,7 @@ export class ClusterBootstrap {
       (status) => status?.kind === "cluster" || status?.kind === "member",
     );
     const own = members.find(({ voters }) => has(voters, this.#self));
-    if (own !== undefined) return this.#return(own.voters);
+    if (own !== undefined) return this.#rejoin(own.voters);
     for (const { voters, id } of members.map((status) => ({ id: "", ...status }))) {
       const isOfIt = (status: (typeof members)[number]): boolean =>
         status.kind === "member" || (status.id === id && this.#isExpectedAt(status.address));
@@ -266,7 +266,7 @@ export class ClusterBootstrap {
     return this.#addresses.includes(address);
   }
 
-  #return(present: readonly GroupMember[]): BootstrapStep {
+  #rejoin(present: readonly GroupMember[]): BootstrapStep {
     // This node abandoned a list that others had started with, and has not joined them yet.
     const voters = this.#agreed ?? (this.#gone.length > 0 ? present : undefined);
     // ⚑ forgotten-agreement
@@ -298,16 +298,16 @@ export class ClusterBootstrap {
       voters.push(status.self);
     }
     // ⚑ founders-have-met
-    return this.others.every((name) => this.#hasMet(name, voters)) ? voters : undefined;
+    return this.others.every((name) => this.#hasReached(name, voters)) ? voters : undefined;
   }
 
   /**
    * Whether another initial voter has reached all voters itself: it may have been given other
    * addresses.
    */
-  #hasMet(name: NodeId, voters: readonly GroupMember[]): boolean {
-    if (!this.#meetings.has(name)) return false;
-    const met = this.#meetings.get(name);
+  #hasReached(name: NodeId, voters: readonly GroupMember[]): boolean {
+    if (!this.#reachedPeers.has(name)) return false;
+    const met = this.#reachedPeers.get(name);
     return met === undefined || voters.every((one) => one.id === name || has(met, one));
   }
 
@@ -340,7 +340,7 @@ export class ClusterBootstrap {
     const freshMembers = this.others.flatMap(
       (other) => freshOf(this.#statuses.get(other))?.self ?? [],
     );
-    const isAlone = fresh !== undefined && !this.#hasMet(name, freshMembers);
+    const isAlone = fresh !== undefined && !this.#hasReached(name, freshMembers);
     return isAlone ? `${name}, which cannot reach all other voters yet` : undefined;
   }
 }

@@ -60,7 +60,7 @@ export const defaultRaftConfig: RaftConfig = {
 const electionShare = { min: 0.3, max: 0.6 };
 
 /** Heartbeats per minimum election timeout when the voters are far apart. */
-const wideHeartbeats = 6;
+const multiRegionHeartbeats = 6;
 
 /**
  * For an idle group: one Raft heartbeat per default lease heartbeat. The shortest timeout still
@@ -72,20 +72,20 @@ const idleTiming: RaftTiming = { heartbeatMs: 75, restMs: 200, electionTimeoutMs
  * The idle timing, which all nodes must support: earlier releases time out after 300 ms. Short
  * leases and distant voters rule it out.
  */
-export function idleTimingFor(leaseMs: Duration, isWide: boolean): RaftTiming {
-  const fits = !isWide && leaseMs * electionShare.max >= idleTiming.electionTimeoutMs[1];
-  return fits ? idleTiming : timingForLease(leaseMs, isWide);
+export function idleTimingFor(leaseMs: Duration, isMultiRegion: boolean): RaftTiming {
+  const fits = !isMultiRegion && leaseMs * electionShare.max >= idleTiming.electionTimeoutMs[1];
+  return fits ? idleTiming : timingForLease(leaseMs, isMultiRegion);
 }
 
 /**
  * Keeps elections shorter than a lease. From one second on, the defaults are used, unless the
  * voters are in regions far from each other: then elections take their full fraction of the lease.
  */
-export function timingForLease(leaseMs: Duration, isWide = false): RaftTiming {
-  if (isWide) {
+export function timingForLease(leaseMs: Duration, isMultiRegion = false): RaftTiming {
+  if (isMultiRegion) {
     const part = (share: number) => Math.floor(leaseMs * share);
     const [shortest, longest] = [part(electionShare.min), part(electionShare.max)];
-    const heartbeatMs = Math.max(1, Math.floor(shortest / wideHeartbeats));
+    const heartbeatMs = Math.max(1, Math.floor(shortest / multiRegionHeartbeats));
     return { electionTimeoutMs: [shortest, longest], heartbeatMs };
   }
   const [min, max] = defaultRaftConfig.electionTimeoutMs;

@@ -3,13 +3,13 @@
 
 import { unreachable } from "../base/assert.js";
 import { onVote, onVoteReply, startCampaign } from "./election.js";
-import { isSound, onAppend, onCommit, onHeartbeat, onSnapshotChunk } from "./follower.js";
+import { isWellFormed, onAppend, onCommit, onHeartbeat, onSnapshotChunk } from "./follower.js";
 import {
-  answeredBy,
   onAppendAccepted,
   onAppendRejected,
   onHeartbeatReply,
   onSnapshotReply,
+  recordResponse,
 } from "./leader.js";
 import { allMembers } from "./membership.js";
 import { isFromLeader, type LeaderMessage, type MessageOf, type RaftMessage } from "./message.js";
@@ -20,7 +20,7 @@ type Reply = MessageOf<"appendAccepted" | "appendRejected" | "heartbeatReply" | 
 /** Handles a peer's message. An invalid one is dropped and counted. */
 export function dispatch(state: RaftState, message: RaftMessage): void {
   const misdirected = message.to !== state.self.id || message.from === state.self.id;
-  if (misdirected || (message.kind === "append" && !isSound(message))) {
+  if (misdirected || (message.kind === "append" && !isWellFormed(message))) {
     state.droppedMessages++;
   } else if (message.kind === "vote") {
     onVote(state, message);
@@ -85,7 +85,7 @@ function respond(state: RaftState, message: Reply): void {
   const { leadership } = state;
   if (leadership === undefined) return;
   const from = { id: message.from, storeId: message.fromStoreId };
-  const progress = answeredBy(state, leadership, from);
+  const progress = recordResponse(state, leadership, from);
   if (progress === undefined) return;
   switch (message.kind) {
     case "appendAccepted":

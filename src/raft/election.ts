@@ -5,7 +5,7 @@ import { after } from "../base/time.js";
 import type { NodeId, Term } from "../model/ids.js";
 import { term as termOf } from "../model/ids.js";
 import { becomeLeader } from "./leader.js";
-import { isImpostor, isLegitimateVoter } from "./membership.js";
+import { hasStoreMismatch, isLegitimateVoter } from "./membership.js";
 import type { MessageOf } from "./message.js";
 import { voteOutcome } from "./quorum.js";
 import type { Candidacy, RaftState } from "./raft-state.js";
@@ -58,7 +58,7 @@ export function onVote(state: RaftState, message: MessageOf<"vote">): void {
   const { preVote, from, term } = message;
   const candidate = { id: from, storeId: message.fromStoreId };
   const { current } = state.memberships;
-  if (isImpostor(current, state.self) || isImpostor(current, candidate)) return;
+  if (hasStoreMismatch(current, state.self) || hasStoreMismatch(current, candidate)) return;
   // ⚑ no-vote-without-lost-entries
   if (state.hasLostEntries) return;
   // ⚑ no-vote-under-a-leader

@@ -40,7 +40,7 @@ export function onCommit(state: RaftState, message: MessageOf<"commit" | "heartb
 /** Advances the commit index and acknowledges the heartbeat. */
 export function onHeartbeat(state: RaftState, message: MessageOf<"heartbeat">): void {
   onCommit(state, message);
-  if (message.commitIndex > state.log.lastIndex) missEntries(state, message);
+  if (message.commitIndex > state.log.lastIndex) reportMissingEntries(state, message);
   const { readToken } = message;
   const reply = { kind: "heartbeatReply", readToken } as const;
   if (state.durable.term === state.term) state.send(message.from, reply);
@@ -51,9 +51,9 @@ export function onHeartbeat(state: RaftState, message: MessageOf<"heartbeat">): 
  * The leader believes that this node has more entries than its log holds: its disk is an older
  * backup, or another node responded under its id. It reports where its log ends, to get the rest.
  */
-function missEntries(state: RaftState, message: MessageOf<"heartbeat">): void {
+function reportMissingEntries(state: RaftState, message: MessageOf<"heartbeat">): void {
   const { from, commitIndex: prevIndex } = message;
-  state.owedIndex = logIndex(Math.max(state.owedIndex, prevIndex));
+  state.lostIndex = logIndex(Math.max(state.lostIndex, prevIndex));
   const { lastIndex: hintIndex, lastTerm: hintTerm } = state.log;
   state.send(from, { kind: "appendRejected", prevIndex, hintIndex, hintTerm });
 }
@@ -93,7 +93,7 @@ export function onSnapshotChunk(state: RaftState, message: MessageOf<"snapshotCh
 /**
  * Whether a leader could have sent these entries: without gaps, and with terms that never decrease.
  */
-export function isSound({ prevIndex, prevTerm, entries, term }: MessageOf<"append">): boolean {
+export function isWellFormed({ prevIndex, prevTerm, entries, term }: MessageOf<"append">): boolean {
   let lastTerm = prevTerm;
   let index: number = prevIndex;
   for (const entry of entries) {

@@ -7,7 +7,7 @@ import { after, type Instant, later } from "../base/time.js";
 import type { NodeId } from "../model/ids.js";
 import { logIndex } from "../model/ids.js";
 import { entryBytes, type LogEntry } from "./log-entry.js";
-import { feedFollowers, sendHeartbeats } from "./log-sender.js";
+import { replicateToFollowers, sendHeartbeats } from "./log-sender.js";
 import { allMembers, type GroupMember, isLegitimateVoter } from "./membership.js";
 import type { MessageOf } from "./message.js";
 import { PeerProgress } from "./progress.js";
@@ -31,7 +31,7 @@ export function becomeLeader(state: RaftState): void {
     uncommittedBytes,
     heartbeatsSentAt: state.now,
     retryDueAt: after(state.now, state.config.heartbeatMs),
-    silenceFrom: state.now,
+    quorumCheckFrom: state.now,
     transfer: undefined,
   };
   state.role = "leader";
@@ -62,7 +62,7 @@ export function syncProgress(state: RaftState, leadership: RaftLeadership): void
 /** Queues outgoing messages: a ReadIndex round for waiting reads, then appends. */
 export function flushLeader(state: RaftState, leadership: RaftLeadership): void {
   beginReadRound(state, leadership);
-  feedFollowers(state, leadership);
+  replicateToFollowers(state, leadership);
 }
 
 /** Handles the leader's deadlines. */
@@ -111,14 +111,14 @@ function isCaughtUp(state: RaftState, leadership: RaftLeadership, activeSince: I
 }
 
 /** Records a response. Returns undefined if the sender is not a follower of this leader. */
-export function answeredBy(
+export function recordResponse(
   state: RaftState,
   leadership: RaftLeadership,
   from: GroupMember,
 ): PeerProgress | undefined {
   const progress = leadership.progress.get(from.id);
   if (progress === undefined) return undefined;
-  progress.answeredBy(from.storeId, state.log.lastIndex);
+  progress.recordStore(from.storeId, state.log.lastIndex);
   if (progress.storeMatches) progress.lastContactAt = state.now;
   return progress;
 }
@@ -176,7 +176,8 @@ export function onHeartbeatReply(
   message: MessageOf<"heartbeatReply">,
 ): void {
   progress.resumeProbe();
-  if (progress.flow === "replicate" && progress.match < progress.next - 1) progress.nudged = true;
+  if (progress.flow === "replicate" && progress.match < progress.next - 1)
+    progress.needsProbe = true;
   if (message.readToken === undefined || !progress.storeMatches) return;
   leadership.reads.acknowledge(message.from, message.readToken);
   confirmReads(state, leadership);
@@ -222,8 +223,8 @@ export function startTransfer(state: RaftState, leadership: RaftLeadership, to: 
 }
 
 /** Resets the followers' activity timers after a pause of this process. */
-export function forgiveSilence(state: RaftState, leadership: RaftLeadership): void {
-  leadership.silenceFrom = later(leadership.silenceFrom, state.now);
+export function discountPause(state: RaftState, leadership: RaftLeadership): void {
+  leadership.quorumCheckFrom = later(leadership.quorumCheckFrom, state.now);
 }
 
 /** Tells the chosen successor to campaign once it has the whole log. */
@@ -261,7 +262,7 @@ function confirmReads(state: RaftState, leadership: RaftLeadership): void {
 
 function hasQuorumContact(state: RaftState, leadership: RaftLeadership): boolean {
   const limit = state.now - state.config.electionTimeoutMs[1];
-  if (leadership.silenceFrom >= limit) return true;
+  if (leadership.quorumCheckFrom >= limit) return true;
   return hasQuorum(state.memberships.current, ({ id }) => {
     return (
       id === state.self.id || (leadership.progress.get(id)?.lastContactAt ?? limit - 1) >= limit

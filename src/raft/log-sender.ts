@@ -11,7 +11,7 @@ import type { RaftLeadership, RaftState } from "./raft-state.js";
 import { SnapshotSender } from "./snapshot-transfer.js";
 
 /** Sends every follower what its window allows. */
-export function feedFollowers(state: RaftState, leadership: RaftLeadership): void {
+export function replicateToFollowers(state: RaftState, leadership: RaftLeadership): void {
   for (const progress of leadership.progress.values()) feed(state, progress);
 }
 
@@ -44,7 +44,7 @@ function feed(state: RaftState, progress: PeerProgress): void {
     sent = true;
   }
   if (sent || progress.flow !== "replicate") return;
-  if (progress.nudged) askAfter(state, progress);
+  if (progress.needsProbe) sendProbe(state, progress);
   else sendCommit(state, progress);
 }
 
@@ -82,7 +82,7 @@ function sendCommit(state: RaftState, progress: PeerProgress): void {
 }
 
 /** Sends an empty append, whose response shows whether earlier ones were lost. */
-function askAfter(state: RaftState, progress: PeerProgress): void {
+function sendProbe(state: RaftState, progress: PeerProgress): void {
   const prevIndex = logIndex(progress.next - 1);
   const prevTerm = state.log.termAt(prevIndex);
   if (prevTerm === undefined) {
@@ -98,7 +98,7 @@ function askAfter(state: RaftState, progress: PeerProgress): void {
 
 function recordCommitSent(progress: PeerProgress, commitIndex: LogIndex): void {
   progress.sentCommit = commitIndex;
-  progress.nudged = false;
+  progress.needsProbe = false;
 }
 
 function startSnapshot(state: RaftState, progress: PeerProgress): void {

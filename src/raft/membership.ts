@@ -42,7 +42,7 @@ export function isLegitimateVoter(membership: Membership, member: GroupMember): 
 }
 
 /** Whether the id belongs to a voter with a different storeId (R9). */
-export function isImpostor(membership: Membership, member: GroupMember): boolean {
+export function hasStoreMismatch(membership: Membership, member: GroupMember): boolean {
   if (isLegitimateVoter(membership, member)) return false;
   const sameId = (other: GroupMember): boolean => other.id === member.id;
   return membership.voters.some(sameId) || (membership.votersOutgoing ?? []).some(sameId);

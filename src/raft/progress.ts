@@ -30,7 +30,7 @@ export class PeerProgress {
   /** The commit index in the last append. */
   sentCommit: LogIndex = logIndex(0);
   /** Send an append even without new entries, since earlier ones may be lost. */
-  nudged = false;
+  needsProbe = false;
   #flow: FlowState = "probe";
   #probing = false;
   #storeId: StoreId | undefined;
@@ -91,7 +91,7 @@ export class PeerProgress {
   }
 
   /** Records the responding store. If it has changed, progress is reset. */
-  answeredBy(storeId: StoreId, lastIndex: LogIndex): void {
+  recordStore(storeId: StoreId, lastIndex: LogIndex): void {
     const changed = this.#storeId !== undefined && this.#storeId !== storeId;
     this.#storeId = storeId;
     if (!changed) return;
@@ -130,7 +130,7 @@ export class PeerProgress {
     this.#flow = flow;
     this.next = next;
     this.#probing = false;
-    this.nudged = false;
+    this.needsProbe = false;
     this.#sender = undefined;
     this.#inflights.clear();
     this.#inflightBytes = 0;

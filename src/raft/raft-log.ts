@@ -26,7 +26,7 @@ export class RaftLog {
   #entries: LogEntry[] = [];
   #durable: LogIndex;
   /** The last index handed out to be persisted. */
-  #handed: LogIndex;
+  #persisting: LogIndex;
   /** Stored entries, or ones handed out, from this index on are no longer in the log. */
   #truncatedFrom: LogIndex | undefined;
 
@@ -35,7 +35,7 @@ export class RaftLog {
     this.#purged = purged;
     this.append(entries);
     this.#durable = this.lastIndex;
-    this.#handed = this.lastIndex;
+    this.#persisting = this.lastIndex;
   }
 
   /** The last index that is no longer in memory. Its term is still known. */
@@ -58,7 +58,7 @@ export class RaftLog {
 
   /** Whether `takeUnpersisted` would return nothing. */
   get isPersisted(): boolean {
-    return this.#handed >= this.lastIndex && this.#truncatedFrom === undefined;
+    return this.#persisting >= this.lastIndex && this.#truncatedFrom === undefined;
   }
 
   /** The entry, or undefined when it is purged or does not exist. */
@@ -141,9 +141,9 @@ export class RaftLog {
   truncate(from: LogIndex): void {
     assert(from > this.#purged.index, () => `truncation at ${from} above ${this.#purged.index}`);
     this.#entries.length = from - this.#purged.index - 1;
-    if (from > this.#handed) return;
+    if (from > this.#persisting) return;
     this.#truncatedFrom = logIndex(Math.min(from, this.#truncatedFrom ?? from));
-    this.#handed = logIndex(from - 1);
+    this.#persisting = logIndex(from - 1);
     this.#durable = logIndex(Math.min(this.#durable, from - 1));
   }
 
@@ -153,7 +153,7 @@ export class RaftLog {
     this.#entries = [];
     this.#truncatedFrom = logIndex(1);
     this.#durable = logIndex(Math.min(this.#durable, committed));
-    this.#handed = this.#durable;
+    this.#persisting = this.#durable;
   }
 
   /** Drops the entries up to and including the index. */
@@ -167,16 +167,16 @@ export class RaftLog {
 
   /** Returns the changes that are not on disk yet. `persisted` confirms them. */
   takeUnpersisted(): Unpersisted {
-    const from = Math.max(this.#handed, this.#purged.index) + 1;
+    const from = Math.max(this.#persisting, this.#purged.index) + 1;
     const entries = this.#entries.slice(from - this.#purged.index - 1);
     const truncateFrom = this.#truncatedFrom;
     this.#truncatedFrom = undefined;
-    this.#handed = this.lastIndex;
+    this.#persisting = this.lastIndex;
     return { truncateFrom, entries };
   }
 
   /** Everything handed out is durable, except what was truncated since. */
   persisted(): void {
-    this.#durable = this.#handed;
+    this.#durable = this.#persisting;
   }
 }

@@ -49,7 +49,7 @@ export type RaftLeadership = {
   /** When to repeat messages that may be lost: a transfer request, a snapshot's chunks. */
   retryDueAt: Instant;
   /** The earliest time from which check-quorum counts: the election, or the end of a pause. */
-  silenceFrom: Instant;
+  quorumCheckFrom: Instant;
   transfer: LeadershipTransfer | undefined;
 };
 
@@ -86,7 +86,7 @@ export class RaftState {
    * The highest index that the leader counts as durable on this disk, if it was ever beyond the end
    * of the log. The disk was then restored from an older backup (R7).
    */
-  owedIndex: LogIndex = logIndex(0);
+  lostIndex: LogIndex = logIndex(0);
   /** The hard state of the last finished batch. */
   durable: HardState;
 
@@ -153,11 +153,11 @@ export class RaftState {
    * could elect a leader without them.
    */
   get hasLostEntries(): boolean {
-    return this.log.durableIndex < this.owedIndex;
+    return this.log.durableIndex < this.lostIndex;
   }
 
   /** The externally reported role. */
-  get shownRole(): Role {
+  get reportedRole(): Role {
     return this.role === "follower" && !this.isLegitimate ? "learner" : this.role;
   }
 

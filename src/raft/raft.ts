@@ -13,8 +13,8 @@ import { countOwnVote, startPreVote } from "./election.js";
 import { StepGuard } from "./invariants.js";
 import {
   advanceCommit,
+  discountPause,
   flushLeader,
-  forgiveSilence,
   heartbeatDueAt,
   startTransfer,
   tickLeader,
@@ -55,7 +55,7 @@ export class Raft {
   #outstanding: Ready | undefined;
   /** When the outstanding Ready was returned. */
   #returnedAt: Instant = longAgo;
-  #shownRole: RoleState | undefined;
+  #reportedRole: RoleState | undefined;
 
   /** A node that starts or restarts from its stored state. */
   constructor(options: RaftOptions) {
@@ -99,7 +99,7 @@ export class Raft {
     const slept = state.now - state.lastTickAt > shortest;
     state.lastTickAt = state.now;
     if (state.leadership !== undefined) {
-      if (slept) forgiveSilence(state, state.leadership);
+      if (slept) discountPause(state, state.leadership);
       tickLeader(state, state.leadership);
     } else if (slept) {
       // This process was paused. The leader's messages from that time may still be unread.
@@ -349,14 +349,14 @@ export class Raft {
 
   #takeRoleChange(): RoleState | undefined {
     if (!this.#isRoleNew()) return undefined;
-    const { shownRole: role, term, leader } = this.#state;
-    this.#shownRole = { role, term, leader };
-    return this.#shownRole;
+    const { reportedRole: role, term, leader } = this.#state;
+    this.#reportedRole = { role, term, leader };
+    return this.#reportedRole;
   }
 
   #isRoleNew(): boolean {
-    const { shownRole: role, term, leader } = this.#state;
-    const shown = this.#shownRole;
+    const { reportedRole: role, term, leader } = this.#state;
+    const shown = this.#reportedRole;
     return shown?.role !== role || shown.term !== term || shown.leader !== leader;
   }
 }

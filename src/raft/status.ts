@@ -52,7 +52,7 @@ export type RaftStatus = {
 export function raftStatusOf(state: RaftState): RaftStatus {
   const { log, leadership, memberships } = state;
   return {
-    role: state.shownRole,
+    role: state.reportedRole,
     term: state.term,
     votedFor: state.votedFor,
     leader: state.leader,

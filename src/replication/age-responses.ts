@@ -29,7 +29,7 @@ export class AgeResponses {
     positions: Iterable<ShardPosition>,
     now: Instant,
   ): AgeResponse {
-    const heard = request.from === this.#self ? request.heard : 0;
+    const lastReceived = request.from === this.#self ? request.heard : 0;
     const sent = this.#sent.get(requester) ?? new Map<ShardId, SentPosition>();
     this.#sent.set(requester, sent);
     const number = ++this.#number;
@@ -39,9 +39,9 @@ export class AgeResponses {
       const row = rowOf(sent, position, number);
       row.confirmed = number;
       confirmed++;
-      if (row.since > heard) updates.push(position);
+      if (row.since > lastReceived) updates.push(position);
     }
-    if (confirmed < sent.size) updates.push(...endedIn(sent, number, heard));
+    if (confirmed < sent.size) updates.push(...endedIn(sent, number, lastReceived));
     return { from: this.#self, number, at: now, positions: updates };
   }
 
@@ -68,7 +68,11 @@ function rowOf(
  * The shards that this response no longer confirms. The requester must be notified: otherwise it
  * would count later responses as proofs of a position that another primary has moved past ⚑.
  */
-function endedIn(sent: Map<ShardId, SentPosition>, number: number, heard: number): ShardPosition[] {
+function endedIn(
+  sent: Map<ShardId, SentPosition>,
+  number: number,
+  lastReceived: number,
+): ShardPosition[] {
   const ended: ShardPosition[] = [];
   for (const [shard, row] of sent) {
     if (row.confirmed === number) continue;
@@ -77,7 +81,7 @@ function endedIn(sent: Map<ShardId, SentPosition>, number: number, heard: number
       row.since = number;
     }
     // ⚑ end-of-service-is-told
-    if (row.since > heard) ended.push(unserved(shard));
+    if (row.since > lastReceived) ended.push(unserved(shard));
     else sent.delete(shard);
   }
   return ended;

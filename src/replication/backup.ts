@@ -29,7 +29,7 @@ import { IncomingRecord } from "./record-parts.js";
 import type { ReplicaData } from "./replica-data.js";
 import { Rewind, type RewindStep } from "./rewind.js";
 import type { ResolvedSettings } from "./settings.js";
-import { retainable, roomFor } from "./stream-record.js";
+import { estimatedSize, retainable } from "./stream-record.js";
 
 /**
  * The initial and maximum exponential backoff before a replica that ran out of memory requests the
@@ -38,7 +38,7 @@ import { retainable, roomFor } from "./stream-record.js";
 const backoffMs = { first: 500, most: 60_000 };
 
 /** The items listed per message, and the ranges listed ahead of the scan. */
-const namesMax = 4096;
+const listedMax = 4096;
 const rangesAhead = 2;
 
 /**
@@ -72,14 +72,14 @@ export class Backup {
   #incoming: IncomingRecord | undefined;
   /** Why the replica cannot continue from its position. */
   #needsFull: FullReason | undefined;
-  #itemsWalked = 0;
+  #itemsScanned = 0;
   /** The end cursors of the ranges listed for the primary, from the scan cursor on. */
-  #namedTo: number[] = [walkEnd];
+  #listedTo: number[] = [walkEnd];
   /** How long the replica backs off after its next failure to apply a record. */
   #backoffMs = backoffMs.first;
   #ackDue = false;
   /** Whether the acknowledgement can wait for the next tick, and the bytes that it covers. */
-  #ackWaits = false;
+  #isAckDeferred = false;
   #unackedBytes = 0;
   /** Whether the resume waits for the journal, since the primary counts it as an ack. */
   #isResumeHeld = false;
@@ -93,7 +93,7 @@ export class Backup {
     this.#settings = options.settings;
     this.#rewind = new Rewind({
       ...options,
-      ask: (fetch) => this.#send({ kind: "rewind-fetch", ...this.#head(), ...fetch }),
+      sendFetch: (fetch) => this.#send({ kind: "rewind-fetch", ...this.#head(), ...fetch }),
     });
     // ⚑ partial-backup-resynchronizes
     if (options.data.isPartial) this.#needsFull = "partial-checkpoint";
@@ -108,11 +108,11 @@ export class Backup {
    * Whether the store ran out of memory and other shards should free some. This is time-limited,
    * since they evict heavily and the replica may be too large for its node anyway.
    */
-  get lacksRoom(): boolean {
+  get isOutOfMemory(): boolean {
     return this.#needsFull === "cannot-apply" && this.#backoffMs < backoffMs.most;
   }
 
-  get owesAck(): boolean {
+  get hasPendingAck(): boolean {
     return this.#ackDue;
   }
 
@@ -123,7 +123,7 @@ export class Backup {
 
   /** Whether callers may wait for the acknowledgement that is due. */
   get isAckAwaited(): boolean {
-    return this.#ackDue && !this.#ackWaits;
+    return this.#ackDue && !this.#isAckDeferred;
   }
 
   get activity(): ReplicaStatus["activity"] {
@@ -139,7 +139,7 @@ export class Backup {
    */
   shed(now: Instant): boolean {
     if (this.#needsFull === "no-room") return false;
-    this.#giveUp("no-room", now);
+    this.#requestFullResync("no-room", now);
     return true;
   }
 
@@ -169,7 +169,7 @@ export class Backup {
         this.#runRewindStep(this.#rewind.begin(message, now), message, now);
         return;
       case "rewind-answer":
-        this.#runRewindStep(this.#rewind.takeAnswer(owned(message), now), message, now);
+        this.#runRewindStep(this.#rewind.takeResponse(owned(message), now), message, now);
         return;
       case "relay":
         this.#forward(message);
@@ -190,20 +190,20 @@ export class Backup {
   /** Processes expired deadlines. */
   tick(now: Instant): void {
     const { retryMs } = this.#settings();
-    this.#ackWaits = false;
+    this.#isAckDeferred = false;
     this.#unackedBytes = 0;
     if (this.#resumedAt !== undefined && now - this.#resumedAt >= retryMs) this.#sendResume(now);
     if (!this.#rewind.tick(now)) this.#resume(now);
   }
 
   /** Withdraws the pending ack if it would only acknowledge this append. */
-  yieldAck(append: Append): boolean {
+  coalesceAck(append: Append): boolean {
     const data = this.#data;
     if (!this.#ackDue || this.staged || !data.complete) return false;
     if (append.round !== this.#rounds.round || lastOf(append) !== data.last) return false;
     // ⚑ answer-awaits-the-journal
     if (!data.isJournaled()) return false;
-    if (!this.#ackWaits) this.#unackedBytes = 0;
+    if (!this.#isAckDeferred) this.#unackedBytes = 0;
     this.#ackDue = false;
     return true;
   }
@@ -211,7 +211,7 @@ export class Backup {
   /** Call this when the journal has advanced, so that more can be acknowledged. */
   journalAdvanced(now: Instant): void {
     if (this.#isResumeHeld) this.#sendResume(now);
-    else if (this.#resumedAt === undefined) this.#served();
+    else if (this.#resumedAt === undefined) this.#onStreamResumed();
   }
 
   /** Sends the acknowledgement that is due. */
@@ -262,13 +262,13 @@ export class Backup {
     let isAwaited = message.records.length === 0;
     for (const entry of message.records) {
       isAwaited ||= mayBeAwaited(entry);
-      this.#unackedBytes += roomFor(entry);
+      this.#unackedBytes += estimatedSize(entry);
       if (entry.sequence > this.#data.last) {
         if (previous !== this.#data.last) {
-          this.#gap(now);
+          this.#onGap(now);
           return;
         }
-        if (!this.#follow(this.#retainable(entry, true), now)) return;
+        if (!this.#applyNext(this.#retainable(entry, true), now)) return;
       } else {
         const ours = this.#data.log.find(entry.sequence);
         if (ours !== undefined) assertSameRecord(ours, entry);
@@ -276,11 +276,11 @@ export class Backup {
       previous = entry.sequence;
     }
     if (previous > this.#data.last || message.walked > this.#data.cursor) {
-      this.#gap(now);
+      this.#onGap(now);
       return;
     }
     const canWait = !isAwaited && this.#data.complete && this.#unackedBytes < unackedBytesMax;
-    this.#served(canWait);
+    this.#onStreamResumed(canWait);
     // A replica that must rewind but does not know it yet has unacknowledged records.
     // ⚑ acked-of-this-lineage
     if (previous === this.#data.last) this.#data.learnAcked(message.acked);
@@ -294,7 +294,7 @@ export class Backup {
     if (this.#incoming?.sequence !== sequence) this.#incoming = new IncomingRecord(part);
     const incoming = this.#incoming;
     if (previous !== last || !incoming.add(part)) {
-      this.#gap(now);
+      this.#onGap(now);
       return;
     }
     this.#resumedAt = undefined;
@@ -335,7 +335,7 @@ export class Backup {
   }
 
   /** Applies the next record. A deposed primary that can do so reports that it lost nothing. */
-  #follow(entry: StreamRecord, now: Instant): boolean {
+  #applyNext(entry: StreamRecord, now: Instant): boolean {
     const data = this.#data;
     const { record } = entry;
     const ledLast = record.kind === "epoch" ? data.ledLast : undefined;
@@ -359,17 +359,17 @@ export class Backup {
     }
     data.clock.receive(message.time, now);
     if (message.from < data.cursor) {
-      this.#served();
+      this.#onStreamResumed();
       return;
     }
     if (message.from > data.cursor || message.at !== data.last) {
-      this.#gap(now);
+      this.#onGap(now);
       return;
     }
     const retained = message.kind === "changes" ? message.kept : [];
     const install = () => {
       data.store.seed(message.items);
-      return retained.every((hash) => data.store.takeBack(hash));
+      return retained.every((hash) => data.store.restoreItem(hash));
     };
     let isWhole = false;
     const isInstalled = this.#attempt(() => {
@@ -378,17 +378,17 @@ export class Backup {
     if (!isInstalled) return;
     // An expected item is missing, so the scan repeats this range.
     if (!isWhole) {
-      this.#gap(now);
+      this.#onGap(now);
       return;
     }
-    this.#itemsWalked += message.items.length;
+    this.#itemsScanned += message.items.length;
     data.walkedTo(message.to);
     this.#listRetained();
     if (message.to === walkEnd) {
       this.#backoffMs = backoffMs.first;
-      this.#outbox.note({ kind: "caught-up", at: data.last, items: this.#itemsWalked });
+      this.#outbox.note({ kind: "caught-up", at: data.last, items: this.#itemsScanned });
     }
-    this.#served();
+    this.#onStreamResumed();
   }
 
   #receiveTables(message: Tables, now: Instant): void {
@@ -410,16 +410,16 @@ export class Backup {
     this.#assembly ??= new TablesAssembly();
     this.#resumedAt = now;
     const tables = this.#assembly.add(message);
-    if (tables !== undefined) this.#beginWalk(tables, now);
+    if (tables !== undefined) this.#beginScan(tables, now);
   }
 
   /** Clears the replica and starts the scan at the tables' sequence. */
-  #beginWalk(tables: Tables, now: Instant): void {
+  #beginScan(tables: Tables, now: Instant): void {
     const data = this.#data;
     const isShed = this.#needsFull === "no-room" && data.complete;
     this.#rewind.reportAbandoned({ lineage: tables.lineage, last: tables.at });
-    this.#namedTo = data.restart() ? [0] : [walkEnd];
-    this.#itemsWalked = 0;
+    this.#listedTo = data.restart() ? [0] : [walkEnd];
+    this.#itemsScanned = 0;
     this.#needsFull = undefined;
     this.#assembly = undefined;
     this.#rewind.abandon();
@@ -434,19 +434,19 @@ export class Backup {
     data.startAt(tables.lineage, tables.at, 0);
     this.#outbox.note({ kind: "snapshot-begun", at: tables.at });
     if (isShed) {
-      this.#giveUp("no-room", now);
+      this.#requestFullResync("no-room", now);
       return;
     }
     this.#listRetained();
-    this.#served();
+    this.#onStreamResumed();
   }
 
   /** Lists items from before the catch-up, a few ranges ahead of the walk. */
   #listRetained(): void {
-    const named = this.#namedTo;
+    const named = this.#listedTo;
     while (named.length > 1 && (named[1] ?? walkEnd) <= this.#data.cursor) named.shift();
     for (let from = named.at(-1) ?? walkEnd; named.length <= rangesAhead && from < walkEnd; ) {
-      const { items, to } = this.#data.store.aside(from, namesMax);
+      const { items, to } = this.#data.store.aside(from, listedMax);
       this.#send({ kind: "kept", ...this.#head(), from, to, items });
       named.push(to);
       from = to;
@@ -456,32 +456,32 @@ export class Backup {
   #runRewindStep(step: RewindStep, message: ReplicationMessage, now: Instant): void {
     switch (step) {
       case "goes-on":
-        this.#served();
+        this.#onStreamResumed();
         return;
       case "complete":
         this.#switch(now);
         return;
       case "gap":
-        this.#gap(now);
+        this.#onGap(now);
         return;
       case "not-asked-for":
         this.#drop(message, step);
         return;
       default:
-        this.#giveUp(step, now);
+        this.#requestFullResync(step, now);
         return;
     }
   }
 
   #switch(now: Instant): void {
-    if (this.#attempt(() => this.#rewind.switch(), now)) this.#served();
+    if (this.#attempt(() => this.#rewind.switch(), now)) this.#onStreamResumed();
     // A half-switched replica is inconsistent: it must be neither promoted nor reused for a
     // resynchronization.
     else this.#data.clear();
   }
 
   /** Handles a gap by requesting the records after the replica's position. */
-  #gap(now: Instant): void {
+  #onGap(now: Instant): void {
     if (this.#resumedAt === undefined) this.#resume(now);
   }
 
@@ -489,15 +489,15 @@ export class Backup {
    * Records that the primary's stream continues at the replica's position.
    * @param canWait whether no caller waits for the acknowledgement
    */
-  #served(canWait = false): void {
+  #onStreamResumed(canWait = false): void {
     this.#resumedAt = undefined;
     this.#isResumeHeld = false;
-    this.#ackWaits = canWait && (this.#ackWaits || !this.#ackDue);
+    this.#isAckDeferred = canWait && (this.#isAckDeferred || !this.#ackDue);
     this.#ackDue = true;
   }
 
   /** Requests a full resynchronization, which starts once the replica has left the in-sync set. */
-  #giveUp(reason: FullReason, now: Instant, detail = ""): void {
+  #requestFullResync(reason: FullReason, now: Instant, detail = ""): void {
     this.#needsFull = reason;
     this.#rewind.abandon();
     this.#outbox.note({ kind: "needs-full", reason, detail });
@@ -524,7 +524,11 @@ export class Backup {
   }
 
   #cannotApply(error: unknown, now: Instant): false {
-    this.#giveUp("cannot-apply", now, error instanceof Error ? error.message : String(error));
+    this.#requestFullResync(
+      "cannot-apply",
+      now,
+      error instanceof Error ? error.message : String(error),
+    );
     return false;
   }
 

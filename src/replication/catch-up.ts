@@ -16,7 +16,7 @@ import type { ReplicaData } from "./replica-data.js";
 const chunksInFlightMax = 2;
 
 /** A scratch buffer for all chunks, which is safe because `send` encodes synchronously (ADR 37). */
-const room = new Uint8Array(2 * limits.catchUpChunkBytes);
+const buffer = new Uint8Array(2 * limits.catchUpChunkBytes);
 
 /** The size limit for received tables, far above that of any valid export. */
 const tablesBytesMax = 1024 * 1024 * 1024;
@@ -76,7 +76,7 @@ export function sendChunks(progress: ReplicaProgress, context: CatchUpContext): 
     const chunk =
       progress.hottest.length > 0
         ? takeHottest(progress, data, chunkBytes)
-        : data.store.walk(from, chunkBytes, other ?? sentAhead(progress), room);
+        : data.store.walk(from, chunkBytes, other ?? sentAhead(progress), buffer);
     const { items, skipped: kept, to } = chunk;
     const part = { ...head, at: data.last, from, to, time, items };
     if (other === undefined) outbox.send(progress.member, { kind: "chunk", ...part });
@@ -105,7 +105,7 @@ function takeHottest(
 ): Pick<WalkChunk, "items" | "skipped" | "to"> {
   const { walkSent: from, sentAhead, hottest } = progress;
   const hashes = [from].concat(hottest);
-  const { items, taken } = data.store.pick(hashes, chunkBytes, room);
+  const { items, taken } = data.store.pick(hashes, chunkBytes, buffer);
   for (const hash of hashes.slice(0, taken)) sentAhead.add(hash | 0);
   progress.hottest = hashes.slice(taken);
   // ⚑ ahead-of-one-position

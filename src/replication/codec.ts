@@ -4,7 +4,7 @@
 
 import { DecodeError, Reader, Writer } from "../base/binary.js";
 import { bytesIn, viewOf } from "../base/byte-ranges.js";
-import { giveLargeBuffer, largeBufferBytes, takeLargeBuffer } from "../base/large-buffers.js";
+import { largeBufferBytes, releaseLargeBuffer, takeLargeBuffer } from "../base/large-buffers.js";
 import {
   epoch,
   type Incarnation,
@@ -18,8 +18,8 @@ import { limits } from "../model/limits.js";
 import type { PlainItem } from "../model/plain-item.js";
 import { streamSequence } from "../model/sequence.js";
 import {
+  type FrameAck,
   type ReplicationMessage,
-  type Result,
   rareMessage,
   type StreamRecord,
   walkCursor,
@@ -40,7 +40,7 @@ export type ReplicationFrame = {
    */
   readonly number?: number | undefined;
   /** The acknowledgement of frames received from the peer. */
-  readonly answer?: Result | undefined;
+  readonly answer?: FrameAck | undefined;
   readonly messages: readonly ReplicationMessage[];
 };
 
@@ -57,21 +57,21 @@ const format = { plain: 3, numbered: 4 };
 /** The allowance is sent in these units, rounded down. */
 const allowanceParts = 1000;
 /** Space reserved for the frame header, which is written last. */
-const headRoom = new Uint8Array(32);
+const headerSpace = new Uint8Array(32);
 /** An encoder's initial buffer size, and the largest buffer that it reuses. */
-const roomBytes = { first: 1024, most: 512 * 1024 };
+const bufferBytes = { first: 1024, most: 512 * 1024 };
 
 /** Encodes successive frames into a reused buffer. */
 export class FrameEncoder {
-  #room: Uint8Array = new Uint8Array(roomBytes.first);
-  readonly #writer = new Writer(this.#room);
+  #buffer: Uint8Array = new Uint8Array(bufferBytes.first);
+  readonly #writer = new Writer(this.#buffer);
   #messages = 0;
   /** A separate buffer for a frame with a large value. */
   #large: ArrayBuffer | undefined;
 
   /** Bytes of the messages so far. */
   get length(): number {
-    return this.#messages === 0 ? 0 : this.#writer.length - headRoom.length;
+    return this.#messages === 0 ? 0 : this.#writer.length - headerSpace.length;
   }
 
   add(message: ReplicationMessage): void {
@@ -85,13 +85,13 @@ export class FrameEncoder {
 
   /** Releases the last frame's buffer for reuse. */
   release(): void {
-    if (this.#large !== undefined) giveLargeBuffer(this.#large);
+    if (this.#large !== undefined) releaseLargeBuffer(this.#large);
     this.#large = undefined;
   }
 
   #enlarge(bytes: number): void {
     const written = this.#writer.finish();
-    this.#large = takeLargeBuffer(written.length + bytes + roomBytes.first);
+    this.#large = takeLargeBuffer(written.length + bytes + bufferBytes.first);
     this.#writer.open(new Uint8Array(this.#large), 0).raw(written);
   }
 
@@ -101,22 +101,22 @@ export class FrameEncoder {
     if (this.#messages === 0) this.#begin();
     const isNumbered = number !== 0 || answer !== undefined;
     if (isNumbered) encodeResponse(writer.varint(number), answer);
-    const hasGrown = !writer.isIn(this.#room);
+    const hasGrown = !writer.isIn(this.#buffer);
     const frame = writer.finish();
-    if (hasGrown && frame.buffer.byteLength <= roomBytes.most) {
-      this.#room = new Uint8Array(frame.buffer);
+    if (hasGrown && frame.buffer.byteLength <= bufferBytes.most) {
+      this.#buffer = new Uint8Array(frame.buffer);
     }
     writer.open(frame, 0).u8(isNumbered ? format.numbered : format.plain);
     writer.varint(from).varint(to);
     writer.varint(Math.floor(allowance * allowanceParts)).varint(this.#messages);
     this.#messages = 0;
-    const start = headRoom.length - writer.length;
-    writer.open(this.#room, 0);
-    return frame.copyWithin(start, 0, headRoom.length - start).subarray(start);
+    const start = headerSpace.length - writer.length;
+    writer.open(this.#buffer, 0);
+    return frame.copyWithin(start, 0, headerSpace.length - start).subarray(start);
   }
 
   #begin(): void {
-    this.#writer.open(this.#room, 0).raw(headRoom);
+    this.#writer.open(this.#buffer, 0).raw(headerSpace);
   }
 }
 
@@ -160,13 +160,13 @@ export function decodeFrame(
   return { from, to, allowance: parts / allowanceParts, number, answer, messages };
 }
 
-function encodeResponse(writer: Writer, response: Result | undefined): void {
+function encodeResponse(writer: Writer, response: FrameAck | undefined): void {
   writer.varint(response?.first ?? 0);
   if (response === undefined) return;
   writer.varint(response.last - response.first).list(response.exceptions, writePlace);
 }
 
-function decodeResponse(reader: Reader): Result | undefined {
+function decodeResponse(reader: Reader): FrameAck | undefined {
   const first = reader.varint();
   if (first === 0) return undefined;
   return { first, last: first + reader.varint(), exceptions: reader.list(readPlace) };

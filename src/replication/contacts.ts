@@ -8,7 +8,7 @@ import type { Member } from "../model/shard-map.js";
 /** The interval of the single heartbeat that covers all of a process's idle replicas. */
 export const contactMs: Duration = 1000;
 /** Every idle replica gets a heartbeat of its own after this many milliseconds, for its clock. */
-const ownMs: Duration = 5000;
+const individualMs: Duration = 5000;
 
 type Contact = {
   readonly incarnation: Incarnation;
@@ -58,13 +58,13 @@ export class Contacts {
     // If the node is unresponsive, each replica needs its own heartbeat.
     if (silentSince !== undefined && now - silentSince > everyMs) return false;
     // Replicas that are due share the heartbeat being sent now.
-    if (requestedAt === now) return now - sentAt < ownMs;
+    if (requestedAt === now) return now - sentAt < individualMs;
     // If a busy shard shares the node, there may be no heartbeat to coalesce with.
-    return isSameBeat(requestedAt, now, contactMs) && now - sentAt < ownMs + contactMs;
+    return isSameBeat(requestedAt, now, contactMs) && now - sentAt < individualMs + contactMs;
   }
 
   /** Whether any response has been outstanding for longer than `everyMs`. */
-  isAnswerOwed(now: Instant, everyMs: Duration): boolean {
+  isResponseOverdue(now: Instant, everyMs: Duration): boolean {
     for (const { silentSince } of this.#contacts.values()) {
       if (silentSince !== undefined && now - silentSince > everyMs) return true;
     }

@@ -102,14 +102,14 @@ export class Feeder {
   /** Whether there is data to send to any replica. */
   get isFeeding(): boolean {
     const { end } = this.#data.log;
-    for (const { fed, next, state } of this.#replicas) {
-      if (fed && (next < end || state === "walking")) return true;
+    for (const { isStreaming, next, state } of this.#replicas) {
+      if (isStreaming && (next < end || state === "walking")) return true;
     }
     return false;
   }
 
   /** Whether every replica has acknowledged the whole log. */
-  get isLevel(): boolean {
+  get areAllCaughtUp(): boolean {
     for (const progress of this.#replicas) if (!this.#isCaughtUp(progress)) return false;
     return true;
   }
@@ -140,9 +140,9 @@ export class Feeder {
   }
 
   /** Whether a repeated resume needs no response: the last one arrived, or was sent just now. */
-  hasAnswered(progress: ReplicaProgress, resume: Resume, now: Instant): boolean {
+  hasResponded(progress: ReplicaProgress, resume: Resume, now: Instant): boolean {
     if (resume.round !== progress.round || progress.state === "waiting-for-removal") return false;
-    const recently = now - (progress.answeredAt ?? now) < this.#settings().retryMs / 2;
+    const recently = now - (progress.respondedAt ?? now) < this.#settings().retryMs / 2;
     return progress.confirmed || recently;
   }
 
@@ -150,7 +150,7 @@ export class Feeder {
    * Continues from the replica's position, by stream or by rewind. Returns false if it needs a full
    * resynchronization.
    */
-  goOn(progress: ReplicaProgress, resume: Resume): boolean {
+  tryResume(progress: ReplicaProgress, resume: Resume): boolean {
     const data = this.#data;
     if (resume.full) return false;
     const common = lastCommon(data, resume);
@@ -204,7 +204,7 @@ export class Feeder {
     const isAckAwaited = this.#isAckAwaited;
     this.#isAckAwaited = false;
     for (const progress of this.#replicas) {
-      if (!progress.fed) continue;
+      if (!progress.isStreaming) continue;
       this.#sendRecords(progress, now);
       const asks = isAckAwaited && progress.acked < this.#data.last;
       if (asks) this.#sendAppend(progress, now);
@@ -224,7 +224,7 @@ export class Feeder {
       this.#replaceRelay(progress, now);
       const { member, sentAt } = progress;
       if (now - sentAt < heartbeatMs) continue;
-      if (progress.fed && progress.outgoing !== undefined && !progress.awaitsRelay) {
+      if (progress.isStreaming && progress.outgoing !== undefined && !progress.awaitsRelay) {
         this.#sendPart(progress, progress.outgoing.take(0), now);
       }
       if (this.#isCaughtUp(progress) && progress.ackedSent === this.#acked()) {
@@ -387,8 +387,8 @@ export class Feeder {
       kind: "append",
       shard: this.#shard.id,
       epoch: this.#shard.epoch,
-      round: progress.fed ? progress.round : 0,
-      previous: previous ?? (progress.fed ? sent : this.#data.last),
+      round: progress.isStreaming ? progress.round : 0,
+      previous: previous ?? (progress.isStreaming ? sent : this.#data.last),
       records,
       walked: progress.walkSent,
       acked: this.#acked(),

@@ -23,7 +23,7 @@ type Candidate = {
   /**
    * The last sequence when it became a candidate. Acking it covers all earlier acknowledged writes.
    */
-  readonly bar: Sequence;
+  readonly requiredSequence: Sequence;
 };
 
 /** A proposal of unknown outcome: only a newer configVersion resolves it, never a timeout. */
@@ -78,7 +78,7 @@ export class InSyncSet {
   }
 
   /** The size of the smallest possible in-sync set. */
-  get leastCount(): number {
+  get minCount(): number {
     let min = this.committed.length;
     if (this.#unresolved === undefined) return min;
     for (const { length } of this.#unresolved.sets) min = Math.min(min, length);
@@ -143,7 +143,7 @@ export class InSyncSet {
   /** Starts requiring the acks of a replica that has nearly caught up. */
   addCandidate(member: Member, last: Sequence): void {
     if (this.needs(member) || this.#isExcluded(member)) return;
-    this.#candidates.push({ member, bar: last });
+    this.#candidates.push({ member, requiredSequence: last });
     this.#needed = undefined;
   }
 
@@ -213,9 +213,9 @@ export class InSyncSet {
       if (leaves) wanted = withoutMember(wanted, member);
     }
     if (!view.mayAdd) return wanted;
-    for (const { member, bar } of this.#candidates) {
+    for (const { member, requiredSequence } of this.#candidates) {
       // ⚑ in-sync-when-caught-up
-      if (view.ackedBy(member) >= bar) wanted = [...wanted, member];
+      if (view.ackedBy(member) >= requiredSequence) wanted = [...wanted, member];
     }
     return wanted;
   }

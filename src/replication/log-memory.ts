@@ -1,22 +1,22 @@
 // One memory limit for all replication logs of a process, so that a busy shard, or one with an
 // unreachable replica, can use what the others do not need.
 
-import { giveLargeBuffer, largeBufferBytes, takeLargeBuffer } from "../base/large-buffers.js";
+import { largeBufferBytes, releaseLargeBuffer, takeLargeBuffer } from "../base/large-buffers.js";
 import { limits } from "../model/limits.js";
 
 /** The limit while replicas lack records, as a fraction of the node's memory for items. */
-const neededPart = 1 / 4;
+const neededFraction = 1 / 4;
 /** The fraction of the limit for records that every replica already has. */
-const sparePart = 1 / 16;
+const spareFraction = 1 / 16;
 
 /** The size of a log buffer, except for small logs and large records. */
-export const pieceMax = 32 * 1024;
+export const bufferBytesMax = 32 * 1024;
 /** The maximum number of pooled buffers. Allocating new ones triggers full garbage collections. */
-const sparePiecesMax = 16;
+const spareBuffersMax = 16;
 /**
  * The size of the pool of large buffers, as a fraction of the limit for fully replicated records.
  */
-const largePart = 1 / 8;
+const largeFraction = 1 / 8;
 
 export class LogMemory {
   readonly #neededMax: number;
@@ -31,8 +31,8 @@ export class LogMemory {
 
   /** @param memoryBytes the node's memory for items; default: the largest node's */
   constructor(memoryBytes = Number.POSITIVE_INFINITY) {
-    this.#neededMax = Math.min(limits.replicationLogsBytesMax, memoryBytes * neededPart);
-    this.#spareMax = Math.min(limits.spareRecordsBytesMax, memoryBytes * sparePart);
+    this.#neededMax = Math.min(limits.replicationLogsBytesMax, memoryBytes * neededFraction);
+    this.#spareMax = Math.min(limits.spareRecordsBytesMax, memoryBytes * spareFraction);
   }
 
   /** Bytes that all logs hold. */
@@ -56,10 +56,10 @@ export class LogMemory {
   }
 
   /** Returns an uninitialized buffer of at least this size. */
-  piece(bytes: number): DataView {
-    if (bytes > largeBufferBytes) return new DataView(this.#largeBuffer(bytes));
-    if (bytes > pieceMax) return this.#largePiece(bytes);
-    const free = bytes === pieceMax ? this.#free.pop() : undefined;
+  allocate(bytes: number): DataView {
+    if (bytes > largeBufferBytes) return new DataView(this.#takeLarge(bytes));
+    if (bytes > bufferBytesMax) return this.#allocateLarge(bytes);
+    const free = bytes === bufferBytesMax ? this.#free.pop() : undefined;
     return free ?? new DataView(new ArrayBuffer(bytes));
   }
 
@@ -82,7 +82,7 @@ export class LogMemory {
     this.#prepared = undefined;
   }
 
-  #largeBuffer(bytes: number): ArrayBuffer {
+  #takeLarge(bytes: number): ArrayBuffer {
     const prepared = this.#prepared;
     if (prepared === undefined || bytes > prepared.byteLength || 2 * bytes < prepared.byteLength) {
       return takeLargeBuffer(bytes);
@@ -92,20 +92,20 @@ export class LogMemory {
   }
 
   /** Returns an unreferenced buffer to the pool. */
-  giveBack(piece: DataView): void {
-    const bytes = piece.byteLength;
-    if (bytes === pieceMax && this.#free.length < sparePiecesMax) this.#free.push(piece);
-    giveLargeBuffer(piece.buffer);
-    if (bytes <= pieceMax || bytes > largeBufferBytes) return;
-    this.#freeLarge.push(piece);
+  recycle(buffer: DataView): void {
+    const bytes = buffer.byteLength;
+    if (bytes === bufferBytesMax && this.#free.length < spareBuffersMax) this.#free.push(buffer);
+    releaseLargeBuffer(buffer.buffer);
+    if (bytes <= bufferBytesMax || bytes > largeBufferBytes) return;
+    this.#freeLarge.push(buffer);
     this.#freeLargeBytes += bytes;
-    while (this.#freeLargeBytes > this.#spareMax * largePart) {
+    while (this.#freeLargeBytes > this.#spareMax * largeFraction) {
       this.#freeLargeBytes -= this.#freeLarge.shift()?.byteLength ?? 0;
     }
   }
 
   /** Sizes are rounded up by at most a sixteenth, so that similar records can reuse buffers. */
-  #largePiece(min: number): DataView {
+  #allocateLarge(min: number): DataView {
     const step = 2 ** (27 - Math.clz32(min));
     const bytes = Math.ceil(min / step) * step;
     const at = this.#freeLarge.findIndex(({ byteLength }) => byteLength === bytes);

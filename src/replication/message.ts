@@ -71,7 +71,7 @@ export function lastOf({ records, previous }: Append): Sequence {
 }
 
 /** Process → process: acknowledges all appends in an inclusive range of frames. */
-export type Result = {
+export type FrameAck = {
   readonly first: number;
   readonly last: number;
   /** The indexes of the last frame's appends that are not acknowledged. */

@@ -5,7 +5,7 @@
 import { NumberQueue } from "../base/number-queue.js";
 import type { Epoch, Sequence, ShardId } from "../model/ids.js";
 import { walkEnd } from "../model/shard-store.js";
-import { type Ack, type Append, lastOf, type Result } from "./message.js";
+import { type Ack, type Append, type FrameAck, lastOf } from "./message.js";
 
 /** The fields per entry: frame, shard, epoch, round and sequence. */
 const entryLength = 5;
@@ -42,7 +42,7 @@ export class Ledger {
   }
 
   /** Expands a frame acknowledgement into per-shard acks, oldest first. */
-  redeem({ first, last, exceptions }: Result, take: (ack: Ack) => void): void {
+  expandAck({ first, last, exceptions }: FrameAck, take: (ack: Ack) => void): void {
     if (last >= this.#frame) return;
     // ⚑ unanswered-frames-count-for-nothing
     this.#forgetBefore(first);
@@ -82,7 +82,7 @@ export class PendingAck {
   #last = 0;
   #exceptions = noExceptions;
 
-  get isOwed(): boolean {
+  get isPending(): boolean {
     return this.#first !== 0;
   }
 
@@ -90,21 +90,21 @@ export class PendingAck {
    * Whether the pending acknowledgement can also cover this frame. If not, it must be sent first.
    */
   extendsTo(frame: number): boolean {
-    if (!this.isOwed) return true;
+    if (!this.isPending) return true;
     // ⚑ answer-spans-no-gap
     return frame === this.#last + 1 && this.#exceptions.length === 0;
   }
 
   /** Adds a frame that it {@link extendsTo}. @param exceptions in ascending order */
   add(frame: number, exceptions = noExceptions): void {
-    if (!this.isOwed) this.#first = frame;
+    if (!this.isPending) this.#first = frame;
     this.#last = frame;
     this.#exceptions = exceptions;
   }
 
   /** Returns and clears the pending acknowledgement, if any. */
-  take(): Result | undefined {
-    if (!this.isOwed) return undefined;
+  take(): FrameAck | undefined {
+    if (!this.isPending) return undefined;
     const response = { first: this.#first, last: this.#last, exceptions: this.#exceptions };
     this.#first = 0;
     return response;

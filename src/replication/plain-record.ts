@@ -21,7 +21,7 @@ const reusedMax = 1024;
 const clients = new InternedTexts();
 
 /** The maximum number of bytes that {@link writePlain} needs. */
-export function roomForPlain(item: PlainItem): number {
+export function plainSizeMax(item: PlainItem): number {
   if (item.recordEnd > 0) return item.recordEnd - item.recordAt;
   let contents = item.keyEnd - item.keyAt + item.valueEnd - item.valueAt;
   // Two bytes for the length, and up to three for each UTF-16 unit.

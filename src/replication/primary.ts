@@ -105,7 +105,7 @@ export class Primary {
     this.#log({ kind: "epoch", epoch: shard.epoch }, this.#start, now);
     // ⚑ partial-primary-supersedes
     if (data.isPartial) data.supersedeOthers();
-    this.#count();
+    this.#updateAcked();
   }
 
   /**
@@ -132,7 +132,7 @@ export class Primary {
   }
 
   get inSyncCount(): number {
-    return this.#inSync.leastCount;
+    return this.#inSync.minCount;
   }
 
   get acksAtOnce(): boolean {
@@ -158,7 +158,7 @@ export class Primary {
 
   /** Whether all replicas are caught up and no change to the in-sync set is pending. */
   get isIdle(): boolean {
-    return this.#releasing === undefined && this.#inSync.isSettled && this.#feeder.isLevel;
+    return this.#releasing === undefined && this.#inSync.isSettled && this.#feeder.areAllCaughtUp;
   }
 
   /** Applies a newer shard record of the same epoch. */
@@ -167,7 +167,7 @@ export class Primary {
     this.#shard = shard;
     this.#inSync.configure(shard);
     for (const member of this.#feeder.configure(shard, now)) this.#inSync.dropCandidate(member);
-    this.#count();
+    this.#updateAcked();
     // Writes wait for this proposal.
     if (departedOf(shard).length > 0) this.#maintainInSync(now);
     const isReplica = (member: Member) => this.#feeder.progressOf(member) !== undefined;
@@ -202,7 +202,7 @@ export class Primary {
   }
 
   /** Records that this process ran at `now`, so that idle time is not mistaken for a pause. */
-  rest(now: Instant): void {
+  recordIdle(now: Instant): void {
     this.#tickedAt = later(this.#tickedAt, now);
   }
 
@@ -211,7 +211,7 @@ export class Primary {
     if (this.#releasing !== undefined) return;
     this.#releasing = operation;
     this.#feeder.requestAcks();
-    this.#count();
+    this.#updateAcked();
   }
 
   /** Removes this replica from the in-sync set and does not add it again for a while. */
@@ -246,7 +246,7 @@ export class Primary {
 
   receiveAck(from: Member, ack: Ack, now: Instant): void {
     const progress = this.#feeder.progressOf(from);
-    const wrong = this.#faultOf(ack, progress);
+    const wrong = this.#rejectionOf(ack, progress);
     if (progress === undefined || wrong !== undefined) {
       this.#outbox.drop(from, ack, wrong ?? "not-a-copy");
       return;
@@ -260,7 +260,7 @@ export class Primary {
         : progress.state === "walking" && progress.complete;
     if (arrived) progress.state = "streaming";
     this.#considerCandidate(progress);
-    this.#count();
+    this.#updateAcked();
     if (this.#inSync.isCandidate(from)) this.#maintainInSync(now);
   }
 
@@ -272,22 +272,22 @@ export class Primary {
       if (!isRetained) this.#outbox.drop(from, resume, "not-a-copy");
       return;
     }
-    if (resume.round < progress.round || this.#feeder.hasAnswered(progress, resume, now)) {
+    if (resume.round < progress.round || this.#feeder.hasResponded(progress, resume, now)) {
       this.#outbox.drop(from, resume, "stale-round");
       return;
     }
     progress.recordContact(now, false);
     progress.round = resume.round;
     progress.confirmed = false;
-    progress.answeredAt = now;
+    progress.respondedAt = now;
     // ⚑ lost-changes-are-named
-    if (this.#mustNameLost(progress, resume)) return;
-    if (this.#feeder.goOn(progress, resume)) {
+    if (this.#mustListLost(progress, resume)) return;
+    if (this.#feeder.tryResume(progress, resume)) {
       this.#considerCandidate(progress);
       // Its first report may have gone to an earlier primary.
       if (resume.round === 1 || this.#data.last === this.#start) this.#endOutage(now);
     } else this.#catchUpInFull(progress, resume, now);
-    this.#count();
+    this.#updateAcked();
   }
 
   /**
@@ -304,9 +304,9 @@ export class Primary {
    * Asks a replica that was ahead of this promoted read replica for the changes that only it has.
    * They may have been acknowledged, so they must not be discarded with its data.
    */
-  #mustNameLost(progress: ReplicaProgress, { lineage, last }: Resume): boolean {
+  #mustListLost(progress: ReplicaProgress, { lineage, last }: Resume): boolean {
     const { staleEpoch } = this.#shard;
-    if (staleEpoch === undefined || progress.hasNamedLost) return false;
+    if (staleEpoch === undefined || progress.hasListedLost) return false;
     if (lineage.some(({ epoch }) => epoch >= staleEpoch)) return false;
     const common = lastCommon(this.#data, { lineage, last }) ?? noSequence;
     if (common >= last) return false;
@@ -318,22 +318,22 @@ export class Primary {
   /** Logs the invalidations that only a replica in a lost region had. */
   receiveLost(from: Member, message: Lost, now: Instant): void {
     const progress = this.#feeder.progressOf(from);
-    if (progress === undefined || message.round !== progress.round || progress.hasNamedLost) {
+    if (progress === undefined || message.round !== progress.round || progress.hasListedLost) {
       this.#outbox.drop(from, message, progress === undefined ? "not-a-copy" : "stale-round");
       return;
     }
     // After the release nothing may be logged; the next primary asks again.
     if (this.#released !== undefined) return;
     progress.recordContact(now, true);
-    progress.hasNamedLost = true;
-    progress.answeredAt = longAgo;
+    progress.hasListedLost = true;
+    progress.respondedAt = longAgo;
     const records = message.records.filter((one) => isStillMissing(one, message, this.#data));
     if (records.length > 0) this.#logAll(records, now);
     this.#outbox.note({ kind: "lost-keys-invalidated", by: from, count: records.length });
   }
 
   /** Receives the list of items that a replica already has, during a full resynchronization. */
-  receiveKept(from: Member, message: Retained, now: Instant): void {
+  receiveRetained(from: Member, message: Retained, now: Instant): void {
     const progress = this.#feeder.progressOf(from);
     if (progress?.retained === undefined || message.round !== progress.round) {
       this.#outbox.drop(from, message, progress === undefined ? "not-a-copy" : "stale-round");
@@ -383,14 +383,14 @@ export class Primary {
 
   /** Call this when the journal has advanced, so that more can be acknowledged. */
   journalAdvanced(): void {
-    this.#count();
+    this.#updateAcked();
   }
 
   /** Sends as much as flow control allows. */
   pump(now: Instant): void {
     // Fast path sets and journaled writes defer recomputing `acked` to the end of the turn.
     const isOwnTurn = this.#inSync.isAlone || this.#data.store.durable.length > 0;
-    if (this.#acked < this.#data.last && isOwnTurn) this.#count();
+    if (this.#acked < this.#data.last && isOwnTurn) this.#updateAcked();
     this.#feeder.pump(now);
   }
 
@@ -403,9 +403,9 @@ export class Primary {
   }
 
   /** Why an ack must be ignored; undefined if it is valid. */
-  #faultOf(ack: Ack, progress: ReplicaProgress | undefined): string | undefined {
+  #rejectionOf(ack: Ack, progress: ReplicaProgress | undefined): string | undefined {
     if (progress === undefined) return "not-a-copy";
-    if (ack.round !== progress.round || !progress.fed) return "stale-round";
+    if (ack.round !== progress.round || !progress.isStreaming) return "stale-round";
     const beyond = ack.sequence > this.#data.last || ack.staged > this.#data.last;
     return beyond ? "ack-beyond-last" : undefined;
   }
@@ -416,7 +416,7 @@ export class Primary {
     for (const record of records) this.#log(record, nextSequence(this.#data.last), now);
     this.#logged(before, now);
     // With backups, `acked` advances only when an ack arrives.
-    if (this.#inSync.isAlone) this.#count();
+    if (this.#inSync.isAlone) this.#updateAcked();
     return this.#data.last;
   }
 
@@ -481,7 +481,7 @@ export class Primary {
       },
       mayAdd: this.#releasing === undefined,
     });
-    this.#count();
+    this.#updateAcked();
     if (proposal === undefined) return;
     this.#outbox.propose(proposal);
     for (const member of this.#inSync.committed) {
@@ -498,7 +498,7 @@ export class Primary {
   };
 
   /** Recomputes `acked`, and completes a release that no longer waits for anything. */
-  #count(): void {
+  #updateAcked(): void {
     // ⚑ primary-awaits-its-journal
     const own = this.#data.journal.safeThrough(this.#data.last);
     const acked = this.#inSync.ackedByAll(own, this.#ackedBy);

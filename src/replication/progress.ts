@@ -20,13 +20,13 @@ export class ReplicaProgress {
   /** Whether it is a read replica, or in sync according to the shard's record. */
   isInPlace = false;
   /** Whether the replica has listed the changes that only it has; see lost-changes.ts. */
-  hasNamedLost = false;
+  hasListedLost = false;
   state: ReplicaProgressStatus["state"] = "probing";
   /** The round of the last resume that was answered; 0 means none yet. */
   round = 0;
   /** Whether a message of this round has confirmed that the response arrived. */
   confirmed = false;
-  answeredAt: Instant | undefined;
+  respondedAt: Instant | undefined;
   /** Cumulative, and only what the replica itself reported at this epoch. */
   acked: Sequence = noSequence;
   /** The last sequence acked, or staged by a rewinding replica. */
@@ -94,7 +94,7 @@ export class ReplicaProgress {
   }
 
   /** Whether the replica is streaming: it reported a position from which it could resume. */
-  get fed(): boolean {
+  get isStreaming(): boolean {
     return this.state !== "probing" && this.state !== "waiting-for-removal";
   }
 

@@ -205,9 +205,9 @@ export class Replica {
     this.#data.log.settle(this.#primary?.settled ?? this.#data.sweepable);
   }
 
-  /** See {@link Primary.rest}. */
-  rest(now: Instant): void {
-    this.#primary?.rest(now);
+  /** See {@link Primary.recordIdle}. */
+  recordIdle(now: Instant): void {
+    this.#primary?.recordIdle(now);
   }
 
   /** Frees the log's memory when the replica is dropped. */
@@ -238,7 +238,7 @@ export class Replica {
 
   /** Whether there are pending effects or unsent data. */
   get isBusy(): boolean {
-    if (!this.#outbox.isEmpty || this.#backup?.owesAck === true) return true;
+    if (!this.#outbox.isEmpty || this.#backup?.hasPendingAck === true) return true;
     return this.#primary?.isFeeding === true;
   }
 
@@ -258,10 +258,11 @@ export class Replica {
    * false if its own ack would differ or go elsewhere, so that the append must be listed as an
    * exception.
    */
-  yieldAck(from: Member, append: Append): boolean {
-    const isPrimarys = append.epoch === this.#fence.epoch && sameMember(this.#shard?.primary, from);
+  coalesceAck(from: Member, append: Append): boolean {
+    const isFromPrimary =
+      append.epoch === this.#fence.epoch && sameMember(this.#shard?.primary, from);
     // ⚑ answer-stands-for-an-ack
-    return isPrimarys && this.#backup?.yieldAck(append) === true;
+    return isFromPrimary && this.#backup?.coalesceAck(append) === true;
   }
 
   /** Subscribes to applied records. Returns a function that unsubscribes. */
@@ -367,8 +368,8 @@ export class Replica {
   }
 
   /** Whether the replica ran out of memory and is waiting to retry. */
-  get lacksRoom(): boolean {
-    return this.#backup?.lacksRoom === true;
+  get isOutOfMemory(): boolean {
+    return this.#backup?.isOutOfMemory === true;
   }
 
   /** See {@link Backup.shed}. */
@@ -483,7 +484,7 @@ export class Replica {
         return;
       case "kept":
         if (this.#primary === undefined) break;
-        this.#primary.receiveKept(from, message, now);
+        this.#primary.receiveRetained(from, message, now);
         return;
       case "lost":
         if (this.#primary === undefined) break;

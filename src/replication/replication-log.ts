@@ -11,10 +11,10 @@ import { RingBuffer } from "../base/ring-buffer.js";
 import type { DataRecord } from "../model/data-record.js";
 import type { Sequence, ShardTime } from "../model/ids.js";
 import { PlainItem } from "../model/plain-item.js";
-import { type LogMemory, pieceMax } from "./log-memory.js";
+import { bufferBytesMax, type LogMemory } from "./log-memory.js";
 import type { StreamRecord } from "./message.js";
-import { roomForPlain, writePlain } from "./plain-record.js";
-import { decodeStreamRecord, encodeStreamRecord, roomFor } from "./stream-record.js";
+import { plainSizeMax, writePlain } from "./plain-record.js";
+import { decodeStreamRecord, encodeStreamRecord, estimatedSize } from "./stream-record.js";
 
 export type LogOptions = {
   readonly recordsMax: number;
@@ -90,19 +90,19 @@ export class RecordRun {
 }
 
 /** The number of index fields per record, and the position of each. */
-const placeLength = 3;
+const entryLength = 3;
 const [sequenceIn, offsetIn, lengthIn] = [0, 1, 2];
 /** The memory overhead per entry. */
-const entryOverheadBytes = placeLength * Float64Array.BYTES_PER_ELEMENT;
+const entryOverheadBytes = entryLength * Float64Array.BYTES_PER_ELEMENT;
 const capacityMin = 16;
-/** The minimum size of a log buffer. A record larger than `pieceMax` gets its own. */
-const pieceMin = 1024;
+/** The minimum size of a log buffer. A record larger than `bufferBytesMax` gets its own. */
+const bufferBytesMin = 1024;
 /**
  * A log's memory share is divided into at least this many buffers, which are dropped individually.
  */
-const piecesPerShare = 4;
+const buffersPerShare = 4;
 
-type Piece = {
+type LogBuffer = {
   readonly view: DataView;
   readonly bytes: Uint8Array;
   /** The absolute index of the first record in it. */
@@ -125,9 +125,9 @@ export type RecordWindow = Pick<ReplicationLog, "at" | "end" | "floor" | "indexA
 
 /** The latest records of a replica, oldest first, each also found by its absolute index. */
 export class ReplicationLog {
-  readonly #pieces = new RingBuffer<Piece>();
+  readonly #buffers = new RingBuffer<LogBuffer>();
   /** The absolute number of the oldest retained buffer. */
-  #firstPiece = 0;
+  #firstBuffer = 0;
   /** The last buffer: its memory, used length, capacity and start offset. */
   #view: DataView = emptyView;
   #used = 0;
@@ -136,10 +136,10 @@ export class ReplicationLog {
   readonly #writer = new Writer(emptyBytes);
   /**
    * A ring buffer of index entries, with a power-of-two capacity, addressed by absolute index. An
-   * offset is the buffer's number times `pieceMax`, plus the offset within it. A length is doubled,
-   * plus 1 if the record removed items without listing their keys.
+   * offset is the buffer's number times `bufferBytesMax`, plus the offset within it. A length is
+   * doubled, plus 1 if the record removed items without listing their keys.
    */
-  #places = new Float64Array(capacityMin * placeLength);
+  #entries = new Float64Array(capacityMin * entryLength);
   #capacity = capacityMin;
   readonly #recordsMax: number;
   readonly #memory: LogMemory;
@@ -213,11 +213,11 @@ export class ReplicationLog {
     const held = this.#held;
     if (this.length === this.#capacity) this.#resize(2 * this.length);
     const length = entry instanceof PlainItem ? this.#writePlain(entry) : this.#write(entry);
-    const places = this.#places;
-    const place = this.#placeOf(this.#end++);
-    places[place + sequenceIn] = sequence;
-    places[place + offsetIn] = this.#origin + this.#used;
-    places[place + lengthIn] = length * 2 + (unnamed ? 1 : 0);
+    const entries = this.#entries;
+    const place = this.#entryOf(this.#end++);
+    entries[place + sequenceIn] = sequence;
+    entries[place + offsetIn] = this.#origin + this.#used;
+    entries[place + lengthIn] = length * 2 + (unnamed ? 1 : 0);
     this.#used += length;
     if (this.length > this.#recordsMax) this.#dropBefore(this.#end - this.#recordsMax);
     if (this.#held > held) this.#makeRoom();
@@ -226,10 +226,10 @@ export class ReplicationLog {
   /** The record at an absolute index; undefined if it was dropped or does not exist yet. */
   at(index: number): StreamEntry | undefined {
     if (index < this.#start || index >= this.#end) return undefined;
-    const piece = this.#pieceOf(index);
-    const offset = this.#numberAt(index, offsetIn) & (pieceMax - 1);
-    piece.isBorrowed = true;
-    const encoded = piece.bytes.subarray(offset, offset + this.#lengthAt(index));
+    const buffer = this.#bufferOf(index);
+    const offset = this.#numberAt(index, offsetIn) & (bufferBytesMax - 1);
+    buffer.isBorrowed = true;
+    const encoded = buffer.bytes.subarray(offset, offset + this.#lengthAt(index));
     const unnamed = (this.#numberAt(index, lengthIn) & 1) === 1;
     return new StreamEntry(this.#sequenceAt(index), encoded, unnamed);
   }
@@ -241,9 +241,9 @@ export class ReplicationLog {
   runFrom(index: number, recordsMax: number, bytesMax: number): RecordRun | undefined {
     if (index < this.#start || index >= this.#end) return undefined;
     let offset = this.#numberAt(index, offsetIn);
-    const view = offset >= this.#origin ? this.#view : this.#pieceOf(index).view;
-    const run = new RecordRun(view, offset & (pieceMax - 1));
-    const pieceEnd = offset - run.start + pieceMax;
+    const view = offset >= this.#origin ? this.#view : this.#bufferOf(index).view;
+    const run = new RecordRun(view, offset & (bufferBytesMax - 1));
+    const bufferEnd = offset - run.start + bufferBytesMax;
     let next = index;
     do {
       const length = this.#lengthAt(next++);
@@ -251,7 +251,7 @@ export class ReplicationLog {
       run.length++;
       offset += length;
       if (next === this.#end || run.length === recordsMax || run.bytes >= bytesMax) break;
-    } while (offset < pieceEnd && this.#numberAt(next, offsetIn) === offset);
+    } while (offset < bufferEnd && this.#numberAt(next, offsetIn) === offset);
     run.last = this.#sequenceAt(next - 1);
     return run;
   }
@@ -286,10 +286,10 @@ export class ReplicationLog {
   truncateAfter(sequence: Sequence): void {
     assert(this.indexAfter(sequence) !== undefined, () => `log truncated after ${sequence}`);
     while (this.last > sequence) this.#end--;
-    while ((this.#lastPiece()?.first ?? -1) >= this.#end) this.#release(this.#pieces.pop());
+    while ((this.#lastBuffer()?.first ?? -1) >= this.#end) this.#release(this.#buffers.pop());
     // Views of the dropped records may still exist, so their bytes are never reused.
-    this.#view = this.#lastPiece()?.view ?? emptyView;
-    this.#origin = (this.#firstPiece + this.#pieces.length - 1) * pieceMax;
+    this.#view = this.#lastBuffer()?.view ?? emptyView;
+    this.#origin = (this.#firstBuffer + this.#buffers.length - 1) * bufferBytesMax;
     this.#usable = 0;
   }
 
@@ -311,12 +311,12 @@ export class ReplicationLog {
     }
   }
 
-  #placeOf(index: number): number {
-    return (index & (this.#capacity - 1)) * placeLength;
+  #entryOf(index: number): number {
+    return (index & (this.#capacity - 1)) * entryLength;
   }
 
   #numberAt(index: number, which: number): number {
-    return this.#places[this.#placeOf(index) + which] ?? 0;
+    return this.#entries[this.#entryOf(index) + which] ?? 0;
   }
 
   #sequenceAt(index: number): Sequence {
@@ -327,11 +327,11 @@ export class ReplicationLog {
     return this.#numberAt(index, lengthIn) >>> 1;
   }
 
-  #pieceOf(index: number): Piece {
-    const number = Math.floor(this.#numberAt(index, offsetIn) / pieceMax);
-    const piece = this.#pieces.at(number - this.#firstPiece);
-    assert(piece !== undefined, () => `record ${this.#sequenceAt(index)} has lost its bytes`);
-    return piece;
+  #bufferOf(index: number): LogBuffer {
+    const number = Math.floor(this.#numberAt(index, offsetIn) / bufferBytesMax);
+    const buffer = this.#buffers.at(number - this.#firstBuffer);
+    assert(buffer !== undefined, () => `record ${this.#sequenceAt(index)} has lost its bytes`);
+    return buffer;
   }
 
   #refuse(sequence: Sequence, previous: Sequence): void {
@@ -352,59 +352,60 @@ export class ReplicationLog {
 
   /** Writes the record at the end of the last buffer; returns its length in bytes. */
   #write(entry: StreamRecord): number {
-    const room = roomFor(entry);
-    const owned = room > pieceMax ? ownedBytesOf(entry) : undefined;
+    const room = estimatedSize(entry);
+    const owned = room > bufferBytesMax ? ownedBytesOf(entry) : undefined;
     if (owned !== undefined) {
       this.#add(new DataView(owned.buffer, owned.byteOffset, room)).isBorrowed = true;
       return room;
     }
-    const last = this.#used + room <= this.#usable ? this.#lastPiece() : undefined;
-    const piece = (last ?? this.#begin(room)).bytes;
-    const writer = this.#writer.open(piece, this.#used);
+    const last = this.#used + room <= this.#usable ? this.#lastBuffer() : undefined;
+    const buffer = (last ?? this.#begin(room)).bytes;
+    const writer = this.#writer.open(buffer, this.#used);
     encodeStreamRecord(writer, entry);
     const { length } = writer;
     // The record was larger than estimated.
-    if (!writer.isIn(piece)) this.#begin(length).bytes.set(writer.finish());
+    if (!writer.isIn(buffer)) this.#begin(length).bytes.set(writer.finish());
     return length;
   }
 
   #writePlain(item: PlainItem): number {
-    const room = roomForPlain(item);
+    const room = plainSizeMax(item);
     if (this.#used + room > this.#usable) this.#begin(room);
     return writePlain(this.#view, this.#used, item) - this.#used;
   }
 
-  #lastPiece(): Piece | undefined {
-    return this.#pieces.at(this.#pieces.length - 1);
+  #lastBuffer(): LogBuffer | undefined {
+    return this.#buffers.at(this.#buffers.length - 1);
   }
 
   /** Starts a new buffer of at least `room` bytes. */
-  #begin(room: number): Piece {
-    const normal = Math.min(pieceMax, this.#held, this.#memory.spareShare / piecesPerShare);
-    return this.#add(this.#memory.piece(Math.max(room, pieceMin, Math.floor(normal))));
+  #begin(room: number): LogBuffer {
+    const normal = Math.min(bufferBytesMax, this.#held, this.#memory.spareShare / buffersPerShare);
+    return this.#add(this.#memory.allocate(Math.max(room, bufferBytesMin, Math.floor(normal))));
   }
 
-  #add(view: DataView): Piece {
+  #add(view: DataView): LogBuffer {
     const size = view.byteLength;
-    const piece = { view, bytes: bytesIn(view, 0, size), first: this.#end, isBorrowed: false };
-    this.#origin = (this.#firstPiece + this.#pieces.length) * pieceMax;
-    this.#pieces.push(piece);
+    const buffer = { view, bytes: bytesIn(view, 0, size), first: this.#end, isBorrowed: false };
+    this.#origin = (this.#firstBuffer + this.#buffers.length) * bufferBytesMax;
+    this.#buffers.push(buffer);
     this.#view = view;
     this.#used = 0;
-    this.#usable = Math.min(size, pieceMax);
+    this.#usable = Math.min(size, bufferBytesMax);
     this.#hold(size);
-    return piece;
+    return buffer;
   }
 
   /** Drops the oldest records, a buffer at a time, while the logs exceed their limit. */
   #makeRoom(): void {
     while (this.#memory.isShort(this.#held, true)) {
-      const oldest = this.#pieces.at(0);
+      const oldest = this.#buffers.at(0);
       if (oldest === undefined) return;
-      const end = this.#pieces.at(1)?.first ?? this.#end;
+      const end = this.#buffers.at(1)?.first ?? this.#end;
       const isSpare = end === this.#start || this.#sequenceAt(end - 1) <= this.#settled;
       // Keep the last buffer: it is still written to, and replicas may not have its records yet.
-      const isRetained = this.#pieces.length === 1 && (!isSpare || oldest.bytes.length <= pieceMax);
+      const isRetained =
+        this.#buffers.length === 1 && (!isSpare || oldest.bytes.length <= bufferBytesMax);
       if (isRetained || !this.#memory.isShort(this.#held, isSpare)) return;
       this.#dropBefore(end);
     }
@@ -414,11 +415,11 @@ export class ReplicationLog {
   #dropBefore(index: number): void {
     if (index > this.#start) this.#floor = this.#sequenceAt(index - 1);
     this.#start = index;
-    while (this.#pieces.length > 0 && (this.#pieces.at(1)?.first ?? this.#end) <= index) {
-      this.#release(this.#pieces.shift());
-      this.#firstPiece++;
+    while (this.#buffers.length > 0 && (this.#buffers.at(1)?.first ?? this.#end) <= index) {
+      this.#release(this.#buffers.shift());
+      this.#firstBuffer++;
     }
-    if (this.#pieces.length === 0) {
+    if (this.#buffers.length === 0) {
       this.#view = emptyView;
       this.#usable = 0;
     }
@@ -426,10 +427,10 @@ export class ReplicationLog {
     if (capacity > capacityMin && this.length < capacity / 4) this.#resize(capacity / 2);
   }
 
-  #release(piece: Piece | undefined): void {
-    if (piece === undefined) return;
-    this.#hold(-piece.bytes.length);
-    if (!piece.isBorrowed) this.#memory.giveBack(piece.view);
+  #release(buffer: LogBuffer | undefined): void {
+    if (buffer === undefined) return;
+    this.#hold(-buffer.bytes.length);
+    if (!buffer.isBorrowed) this.#memory.recycle(buffer.view);
   }
 
   #hold(change: number): void {
@@ -439,13 +440,13 @@ export class ReplicationLog {
 
   /** Changes the capacity, which is a power of two. */
   #resize(to: number): void {
-    const places = new Float64Array(to * placeLength);
+    const entries = new Float64Array(to * entryLength);
     for (let index = this.#start; index < this.#end; index++) {
-      const place = (index & (to - 1)) * placeLength;
-      for (let i = 0; i < placeLength; i++) places[place + i] = this.#numberAt(index, i);
+      const place = (index & (to - 1)) * entryLength;
+      for (let i = 0; i < entryLength; i++) entries[place + i] = this.#numberAt(index, i);
     }
     this.#hold((to - this.#capacity) * entryOverheadBytes);
-    this.#places = places;
+    this.#entries = entries;
     this.#capacity = to;
   }
 }

@@ -29,10 +29,10 @@ export function serveFetch(fetch: RewindFetch, context: FetchContext): boolean {
     if (bytes > chunkBytes) break;
     const item = data.store.copyOf(name);
     // ⚑ outdated-dies
-    const dies = lost && item !== undefined && item.version < abandoned;
-    if (dies) outdated.push({ kind: "delete", ...name });
-    answers.push(dies ? undefined : item);
-    if (item !== undefined && !dies) bytes += item.key.length + item.value.length;
+    const isStale = lost && item !== undefined && item.version < abandoned;
+    if (isStale) outdated.push({ kind: "delete", ...name });
+    answers.push(isStale ? undefined : item);
+    if (item !== undefined && !isStale) bytes += item.key.length + item.value.length;
   }
   if (outdated.length > 0) {
     if (invalidate === undefined) return false;

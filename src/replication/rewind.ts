@@ -22,7 +22,7 @@ export type RewindOptions = {
   readonly outbox: Outbox;
   readonly settings: () => ResolvedSettings;
   /** Sends a fetch request to the primary. */
-  readonly ask: (fetch: Pick<RewindFetch, "offset" | "names">) => void;
+  readonly sendFetch: (fetch: Pick<RewindFetch, "offset" | "names">) => void;
 };
 
 /** The rewinds of one replica under one epoch. */
@@ -30,7 +30,7 @@ export class Rewind {
   readonly #data: ReplicaData;
   readonly #outbox: Outbox;
   readonly #settings: () => ResolvedSettings;
-  readonly #ask: RewindOptions["ask"];
+  readonly #sendFetch: RewindOptions["sendFetch"];
   #staging: Staging | undefined;
   /** When the unanswered fetch was sent; undefined means none. */
   #requestedAt: Instant | undefined;
@@ -40,7 +40,7 @@ export class Rewind {
     this.#data = options.data;
     this.#outbox = options.outbox;
     this.#settings = options.settings;
-    this.#ask = options.ask;
+    this.#sendFetch = options.sendFetch;
   }
 
   /** The staged data, if the replica is rewinding. */
@@ -63,7 +63,7 @@ export class Rewind {
     return this.#resume(this.#staging, now);
   }
 
-  takeAnswer(message: RewindResponse, now: Instant): RewindStep {
+  takeResponse(message: RewindResponse, now: Instant): RewindStep {
     const staging = this.#staging;
     if (staging === undefined || !staging.addResponse(message)) return "not-asked-for";
     this.#unanswered = 0;
@@ -149,7 +149,7 @@ export class Rewind {
     if (staging.answered) this.#requestedAt = undefined;
     else if (this.#requestedAt === undefined) {
       this.#requestedAt = now;
-      this.#ask(staging.nextFetch(this.#settings().chunkBytes));
+      this.#sendFetch(staging.nextFetch(this.#settings().chunkBytes));
     }
     return "goes-on";
   }

@@ -78,7 +78,7 @@ export type SealedParts = Record<"whole" | "essential" | "evictable", Generator<
 /** The approximate size of a part. */
 const partBytes = 256 * 1024;
 /** The buffer for parts with many items, instead of one that has to grow repeatedly. */
-const partRoom = partBytes + 16 * 1024;
+const partBufferBytes = partBytes + 16 * 1024;
 /** The limits on log records and bytes in a checkpoint. */
 const recordsMax = 4096;
 const recordBytesMax = 1024 * 1024;
@@ -86,7 +86,7 @@ const recordBytesMax = 1024 * 1024;
 export function partsOf(shard: ShardId, data: ReplicaData, now: Instant): SealedParts {
   let items = 0;
   function* itemParts(only?: ItemClass): Generator<Uint8Array> {
-    const room = new Uint8Array(partRoom);
+    const room = new Uint8Array(partBufferBytes);
     for (let at = 0; at < walkEnd; ) {
       // ⚑ sealed-with-the-dead
       const chunk = data.store.walkAll(at, partBytes, room, only);

@@ -213,7 +213,7 @@ export class Staging {
     const { cursor } = data;
     data.cursor = 0;
     // ⚑ rewind-takes-back-tags
-    data.store.giveUpAfter(this.common);
+    data.store.rollBackAfter(this.common);
     for (const { name } of this.#responses) data.store.remove(name);
     let next = 0;
     let imported = false;

@@ -9,7 +9,7 @@ import { countInvalidItems, withoutInvalidItems } from "../model/invalid-items.j
 import { PlainItem } from "../model/plain-item.js";
 import { streamSequence } from "../model/sequence.js";
 import type { StreamRecord } from "./message.js";
-import { roomForPlain } from "./plain-record.js";
+import { plainSizeMax } from "./plain-record.js";
 
 /** The approximate overhead of a record, a page change and an edit. */
 const otherBytes = 96;
@@ -17,8 +17,8 @@ const pageBytes = 32;
 const editBytes = 8;
 
 /** Estimates a record's size, so that its writer need not grow and copy. */
-export function roomFor(entry: StreamRecord): number {
-  if (entry instanceof PlainItem) return roomForPlain(entry);
+export function estimatedSize(entry: StreamRecord): number {
+  if (entry instanceof PlainItem) return plainSizeMax(entry);
   if (entry.encoded !== undefined) return entry.encoded.length;
   const { record } = entry;
   if (record.kind === "set" || record.kind === "dirty") {
@@ -30,11 +30,11 @@ export function roomFor(entry: StreamRecord): number {
       const value = one.kind === "set" ? one.value.length : 0;
       return sum + otherBytes + one.key.length + value;
     },
-    otherBytes + (record.result?.length ?? 0) + (record.kind === "group" ? 0 : pageRoom(record)),
+    otherBytes + (record.result?.length ?? 0) + (record.kind === "group" ? 0 : pageSize(record)),
   );
 }
 
-function pageRoom({ pages }: Extract<DataRecord, { kind: "paged-group" }>): number {
+function pageSize({ pages }: Extract<DataRecord, { kind: "paged-group" }>): number {
   return pages.reduce((sum, one) => {
     const edits = one.kind === "edit" ? one.edits : [];
     const value = one.kind === "write" ? one.value.length : 0;
@@ -48,7 +48,7 @@ function pageRoom({ pages }: Extract<DataRecord, { kind: "paged-group" }>): numb
 /** Reuses the record's own bytes if it has them. */
 export function bytesOfRecord(entry: StreamRecord): Uint8Array {
   if (entry.encoded !== undefined) return entry.encoded;
-  const writer = new Writer(roomFor(entry));
+  const writer = new Writer(estimatedSize(entry));
   encodeStreamRecord(writer, entry);
   return writer.finish();
 }

@@ -5,7 +5,7 @@
 import { resolve } from "node:path";
 import type { ChannelCredentials } from "@grpc/grpc-js";
 import { CacheError } from "../model/cache-error.js";
-import { firstShardsHelp } from "../model/first-shards.js";
+import { shardCountHelp } from "../model/first-shards.js";
 import { limits } from "../model/limits.js";
 import { DataDirectoryError } from "../platform/data-directory-error.js";
 import { onEndSignal } from "../platform/end-signals.js";
@@ -45,7 +45,7 @@ const flagSpecs: FlagSpecs = {
     value: "NAME,…",
     help: "run one single-node cluster per region, such as eu,us,ap, sharing invalidations",
   },
-  shards: { value: "N", help: firstShardsHelp },
+  shards: { value: "N", help: shardCountHelp },
   data: { value: "DIR", help: "data directory (default: ./.holdfast)" },
   "base-port": { value: "PORT", help: `gRPC port of n1 (default: ${defaultBasePort})` },
   memory: { value: "SIZE", help: "memory per node (default: 1gb, less on a small machine)" },

@@ -57,7 +57,7 @@ export class DialedStream implements FrameStream {
   readonly #options: DialOptions;
   readonly #socket: SocketStream;
   /** The underlying transport: the accepted socket or the gRPC call. */
-  #carrier: FrameStream | undefined;
+  #transport: FrameStream | undefined;
   #listener: FrameListener | undefined;
   #waiting: Write[] = [];
   #timer: NodeJS.Timeout | undefined;
@@ -72,7 +72,7 @@ export class DialedStream implements FrameStream {
     const socket = dial(options, () => this.#connected());
     this.#socket = new SocketStream(socket, timeouts, options.frameBytesMax, options.direct);
     this.#socket.listen({
-      frame: (bytes) => (this.#carrier ? this.#listener?.frame(bytes) : this.#accepted(bytes)),
+      frame: (bytes) => (this.#transport ? this.#listener?.frame(bytes) : this.#accepted(bytes)),
       closed: (closeStatus) => this.#socketClosed(closeStatus),
     });
     this.#socket.write(encodeOpening(options), () => undefined);
@@ -83,24 +83,24 @@ export class DialedStream implements FrameStream {
   }
 
   write(frame: Buffer, taken: () => void): void {
-    if (this.#carrier === undefined) this.#waiting.push({ frame, taken });
-    else this.#carrier.write(frame, taken);
+    if (this.#transport === undefined) this.#waiting.push({ frame, taken });
+    else this.#transport.write(frame, taken);
   }
 
   pause(): void {
     this.#isPaused = true;
-    this.#carrier?.pause();
+    this.#transport?.pause();
   }
 
   resume(): void {
     this.#isPaused = false;
-    this.#carrier?.resume();
+    this.#transport?.resume();
   }
 
   end(): void {
     this.#isEnded = true;
     this.#socket.destroy();
-    this.#carrier?.end();
+    this.#transport?.end();
   }
 
   #connected(): void {
@@ -108,7 +108,7 @@ export class DialedStream implements FrameStream {
     const { answerMsMax } = this.#options;
     if (answerMsMax === undefined) return;
     const giveUp = (): void => {
-      if (this.#carrier === undefined) this.#socket.destroy();
+      if (this.#transport === undefined) this.#socket.destroy();
     };
     // If the event loop was delayed, process any pending response before timing out.
     this.#timer = setTimeout(() => setImmediate(giveUp), answerMsMax).unref();
@@ -131,11 +131,11 @@ export class DialedStream implements FrameStream {
     });
   }
 
-  #choose(carrier: FrameStream): void {
+  #choose(transport: FrameStream): void {
     clearTimeout(this.#timer);
-    this.#carrier = carrier;
-    if (this.#isPaused) carrier.pause();
-    for (const { frame, taken } of this.#waiting) carrier.write(frame, taken);
+    this.#transport = transport;
+    if (this.#isPaused) transport.pause();
+    for (const { frame, taken } of this.#waiting) transport.write(frame, taken);
     this.#waiting = [];
   }
 
@@ -143,7 +143,7 @@ export class DialedStream implements FrameStream {
     clearTimeout(this.#timer);
     this.#phase = "closed";
     const loss = "loss" in closeStatus ? closeStatus.loss : undefined;
-    if (this.#carrier !== undefined || this.#isEnded) {
+    if (this.#transport !== undefined || this.#isEnded) {
       if (loss !== undefined && !this.#isEnded) this.#options.onLost?.();
       this.#listener?.closed(closeStatus);
       return;

@@ -1,7 +1,7 @@
 // The wire format of a frame stream on a raw socket. Each side sends a preface, then packets: one
 // type byte, a four-byte big-endian length, and the payload. Hot path: bench:sdk.
 
-import { giveLargeBuffer, largeBufferBytes, takeLargeBuffer } from "../base/large-buffers.js";
+import { largeBufferBytes, releaseLargeBuffer, takeLargeBuffer } from "../base/large-buffers.js";
 import { FrameError, FrameReader } from "../wire/frame-reader.js";
 import { FrameWriter } from "../wire/frame-writer.js";
 import type { CloseStatus } from "./frame-stream.js";
@@ -21,32 +21,32 @@ export function writeHeader(to: Buffer, type: number, length: number): void {
 
 /** Fragmented packets within this size range are assembled in pooled buffers. */
 const reusedBytes = { least: 16 * 1024, most: 1024 * 1024 };
-const spareRoomsMax = 4;
-const noRoom = Buffer.alloc(0);
+const pooledBuffersMax = 4;
+const noBuffer = Buffer.alloc(0);
 
 /** Splits a connection's bytes into packets. A length alone allocates no memory. */
 export class PacketReader {
   /** The longest payload that is accepted. */
   payloadBytesMax: number;
   readonly #take: (type: number, payload: Buffer) => void;
-  readonly #spareRooms: Buffer[] | undefined;
+  readonly #bufferPool: Buffer[] | undefined;
   /** How much of the preface has arrived. */
   #prefaceBytes = 0;
   /** The beginning of an incomplete packet, and the length at which to examine it again. */
-  #room: Buffer = noRoom;
+  #buffer: Buffer = noBuffer;
   #retainedBytes = 0;
   #neededBytes = 0;
 
   /**
    * @param take gets a payload that is valid only during the call
-   * @param spareRooms a buffer pool shared by readers; by default nothing is reused
+   * @param bufferPool a buffer pool shared by readers; by default nothing is reused
    */
   constructor(
     payloadBytesMax: number,
     take: (type: number, payload: Buffer) => void,
-    spareRooms?: Buffer[],
+    bufferPool?: Buffer[],
   ) {
-    this.#spareRooms = spareRooms;
+    this.#bufferPool = bufferPool;
     this.payloadBytesMax = payloadBytesMax;
     this.#take = take;
   }
@@ -81,34 +81,35 @@ export class PacketReader {
   /** Buffers part of a packet, and delivers it once complete. Returns false if it is too large. */
   #keep(chunk: Buffer, start: number, end: number): boolean {
     const retained = this.#retainedBytes + end - start;
-    if (retained > this.#room.length) this.#grow(retained);
-    const room = this.#room;
+    if (retained > this.#buffer.length) this.#grow(retained);
+    const room = this.#buffer;
     chunk.copy(room, this.#retainedBytes, start, end);
     this.#retainedBytes = retained;
     if (!this.#measure(room, 0, retained)) return false;
     if (retained < this.#neededBytes) return true;
-    this.#room = noRoom;
+    this.#buffer = noBuffer;
     this.#retainedBytes = 0;
     this.#deliver(room, 0);
     const isReused = room.length >= reusedBytes.least && room.length <= reusedBytes.most;
-    if (isReused && (this.#spareRooms?.length ?? 0) < spareRoomsMax) this.#spareRooms?.push(room);
-    if (this.#spareRooms !== undefined) giveLargeBuffer(room.buffer);
+    if (isReused && (this.#bufferPool?.length ?? 0) < pooledBuffersMax)
+      this.#bufferPool?.push(room);
+    if (this.#bufferPool !== undefined) releaseLargeBuffer(room.buffer);
     return true;
   }
 
   #grow(bytes: number): void {
-    const before = this.#room;
-    const spare = this.#neededBytes >= reusedBytes.least ? this.#spareRooms?.pop() : undefined;
+    const before = this.#buffer;
+    const spare = this.#neededBytes >= reusedBytes.least ? this.#bufferPool?.pop() : undefined;
     const fits = spare !== undefined && spare.length >= bytes;
-    const size = this.#roomFor(bytes);
-    if (size > largeBufferBytes) this.#room = Buffer.from(takeLargeBuffer(size));
-    else this.#room = fits ? spare : Buffer.allocUnsafe(size);
-    before.copy(this.#room, 0, 0, this.#retainedBytes);
-    giveLargeBuffer(before.buffer);
+    const size = this.#capacityFor(bytes);
+    if (size > largeBufferBytes) this.#buffer = Buffer.from(takeLargeBuffer(size));
+    else this.#buffer = fits ? spare : Buffer.allocUnsafe(size);
+    before.copy(this.#buffer, 0, 0, this.#retainedBytes);
+    releaseLargeBuffer(before.buffer);
   }
 
   /** Rounds a pooled buffer up, so that it also fits a slightly longer packet. */
-  #roomFor(bytes: number): number {
+  #capacityFor(bytes: number): number {
     const needed = this.#neededBytes;
     const whole = needed > reusedBytes.most ? needed : 2 ** Math.ceil(Math.log2(needed));
     return Math.min(4 * bytes, whole);

@@ -37,7 +37,7 @@ const firstTicksMax = 10;
 /** The ticks within which the peer must accept some data while this side is paused. */
 const blockedTicksMax = 60;
 /** Ticks after which a side that only receives sends a keepalive. */
-const mutedTicksMax = 2;
+const keepaliveTicks = 2;
 /** The ticks within which the peer must read the last bytes and close. */
 const lingerTicksMax = 5;
 /** Bytes that are read ahead during a pause, so that pings between frames are still answered. */
@@ -46,7 +46,7 @@ const heldBytesMax = 64 * 1024;
 const copiedBytesMax = 16 * 1024;
 
 /** A node's buffers for assembling packets. */
-const rooms: Buffer[] = [];
+const bufferPool: Buffer[] = [];
 const nothing = Buffer.alloc(0);
 /** The header of the packet being sent. */
 const header = Buffer.alloc(headerBytes);
@@ -67,14 +67,14 @@ export class SocketStream implements FrameStream {
   readonly #held = new RingBuffer<Buffer>();
   /** Bytes read since the first held frame. */
   #heldBytes = 0;
-  #isPongOwed = false;
+  #isPongDue = false;
   #isPaused = false;
   #isDelivering = false;
   #timer: NodeJS.Timeout | undefined;
   #hasContact = false;
   /** Ticks since bytes last arrived, and since some were last written. */
   #silentTicks = 0;
-  #mutedTicks = 0;
+  #ticksSinceWrite = 0;
   /** Bytes that the system had accepted at the last tick. */
   #takenBytes = 0;
   /** Bytes that bypassed the socket. */
@@ -92,14 +92,18 @@ export class SocketStream implements FrameStream {
     const take = (type: number, payload: Buffer): void => this.#take(type, payload);
     // Clients do not pool buffers: an application's codec might retain part of a frame and later
     // see other data.
-    this.#reader = new PacketReader(frameBytesMax, take, direct === undefined ? undefined : rooms);
+    this.#reader = new PacketReader(
+      frameBytesMax,
+      take,
+      direct === undefined ? undefined : bufferPool,
+    );
     socket.on("data", (chunk: Buffer) => this.#read(chunk, chunk.length));
     socket.on(borrowedEvent, (bytes: Buffer, length: number) => this.#read(bytes, length));
-    socket.on("error", (error) => this.#lose("broken", error.message || errorCodeOf(error)));
-    socket.on("end", () => this.#lose("broken", "the connection was closed"));
+    socket.on("error", (error) => this.#abort("broken", error.message || errorCodeOf(error)));
+    socket.on("end", () => this.#abort("broken", "the connection was closed"));
     socket.on("close", () => {
       clearTimeout(this.#timer);
-      this.#listener?.closed(this.#lose("broken", "the connection was closed"));
+      this.#listener?.closed(this.#abort("broken", "the connection was closed"));
     });
     socket.resume();
     socket.write(preface);
@@ -150,7 +154,7 @@ export class SocketStream implements FrameStream {
   #send(type: number, payload: Buffer, taken?: () => void): void {
     const socket = this.#socket;
     writeHeader(header, type, payload.length);
-    this.#mutedTicks = 0;
+    this.#ticksSinceWrite = 0;
     const sent = this.#direct?.(socket, payload.length > 0 ? [header, payload] : [header]) ?? 0;
     this.#directBytes += sent;
     if (sent === headerBytes + payload.length) {
@@ -183,7 +187,7 @@ export class SocketStream implements FrameStream {
     this.#silentTicks = 0;
     const fault = this.#reader.read(bytes, length);
     if (fault === "foreign")
-      this.#lose("broken", "the peer does not speak the Holdfast frame protocol");
+      this.#abort("broken", "the peer does not speak the Holdfast frame protocol");
     else if (fault === "too-large") {
       const details = `received a frame larger than max (${this.#reader.payloadBytesMax} bytes)`;
       this.end({ code: status.RESOURCE_EXHAUSTED, details });
@@ -192,8 +196,8 @@ export class SocketStream implements FrameStream {
 
   #afterRead(bytes: number): void {
     // One pong for all pings, so that a flood of them costs little.
-    if (this.#isPongOwed) this.#signal(packetType.pong);
-    this.#isPongOwed = false;
+    if (this.#isPongDue) this.#signal(packetType.pong);
+    this.#isPongDue = false;
     if (this.#held.length === 0) return;
     this.#heldBytes += bytes;
     if (this.#heldBytes > heldBytesMax) this.#socket.pause();
@@ -204,10 +208,10 @@ export class SocketStream implements FrameStream {
     if (type === packetType.frame) {
       if (this.#isPaused || this.#held.length > 0) this.#held.push(Buffer.from(payload));
       else this.#listener?.frame(payload);
-    } else if (type === packetType.ping) this.#isPongOwed = true;
+    } else if (type === packetType.ping) this.#isPongDue = true;
     else if (type === packetType.end) {
       this.#closeStatus = decodeCloseStatus(Buffer.from(payload));
-      this.#lose("broken", "the peer sent a malformed end-of-stream packet");
+      this.#abort("broken", "the peer sent a malformed end-of-stream packet");
     }
   }
 
@@ -245,7 +249,7 @@ export class SocketStream implements FrameStream {
   #tick(): void {
     const socket = this.#socket;
     this.#silentTicks++;
-    this.#mutedTicks++;
+    this.#ticksSinceWrite++;
     if (this.#closeStatus !== undefined) {
       if (this.#silentTicks >= lingerTicksMax) socket.destroy();
       return;
@@ -264,14 +268,15 @@ export class SocketStream implements FrameStream {
         ? silentTicksMax
         : firstTicksMax;
     // The other side's ping may wait behind a large frame, or in a socket that is not read.
-    const owesSign = isBlocked || this.#silentTicks < this.#mutedTicks;
-    if (this.#silentTicks >= ticksMax) this.#lose("silent", "the peer stopped responding");
+    const needsKeepalive = isBlocked || this.#silentTicks < this.#ticksSinceWrite;
+    if (this.#silentTicks >= ticksMax) this.#abort("silent", "the peer stopped responding");
     else if (this.#silentTicks >= pingTicks) this.#signal(packetType.ping);
-    else if (owesSign && this.#mutedTicks >= mutedTicksMax) this.#signal(packetType.pong);
+    else if (needsKeepalive && this.#ticksSinceWrite >= keepaliveTicks)
+      this.#signal(packetType.pong);
   }
 
   /** Closes the socket. Returns why the stream ended: this loss, unless it had already ended. */
-  #lose(loss: Loss["loss"], details: string): CloseStatus {
+  #abort(loss: Loss["loss"], details: string): CloseStatus {
     const lost: Loss = { code: status.UNAVAILABLE, details, loss };
     this.#closeStatus ??= lost;
     this.#socket.destroy();

@@ -11,18 +11,18 @@ export function targetOf(address: string, scheme = "dns"): string {
 }
 
 /** Channel options of a direct connection, without a proxy. */
-export const directly = {
+export const directChannelOptions = {
   "grpc.enable_http_proxy": 0,
   // Holdfast publishes no service config, so looking one up only costs time.
   "grpc.service_config_disable_resolution": 1,
 } as const;
 
 /** The cause of a failed connection when another kind of server listens at the address. */
-const noGrpcThere = "the server at that address does not speak gRPC";
+const notGrpcText = "the server at that address does not speak gRPC";
 
 /** Why no node can be reached, according to the last failure. */
 export function dialHint(failure: string): string {
-  if (failure.includes(noGrpcThere)) return `${noGrpcThere}, or requires TLS`;
+  if (failure.includes(notGrpcText)) return `${notGrpcText}, or requires TLS`;
   if (/wrong version number|before secure TLS/.test(failure)) {
     return "the server at that address does not speak TLS";
   }
@@ -43,5 +43,5 @@ export function dialFailure(text: string): string {
   const match = /Last error: (?:Error: )?(.*?)\.? Resolution note:/.exec(text);
   // grpc-js adds the time, which would make every attempt a new message.
   const cause = (match?.[1] ?? text).replace(/ \(\d{4}-\d\d-\d\dT[\d:.]+Z\)$/, "");
-  return notHttp2.has(cause) ? noGrpcThere : cause;
+  return notHttp2.has(cause) ? notGrpcText : cause;
 }

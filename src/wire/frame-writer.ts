@@ -1,7 +1,7 @@
 // Appends protobuf fields to a buffer without allocating an object for each. Hot path: bench:sdk.
 
 import { copyRange, viewOf } from "../base/byte-ranges.js";
-import { giveLargeBuffer, largeBufferBytes, takeLargeBuffer } from "../base/large-buffers.js";
+import { largeBufferBytes, releaseLargeBuffer, takeLargeBuffer } from "../base/large-buffers.js";
 
 const two28 = 2 ** 28;
 /** The longest varint in bytes, for 53 bits. */
@@ -100,7 +100,7 @@ export class FrameWriter {
   reset(): void {
     this.#length = 0;
     if (this.#bytes.length <= retainedBytesMax) return;
-    giveLargeBuffer(this.#bytes.buffer);
+    releaseLargeBuffer(this.#bytes.buffer);
     this.#bytes = Buffer.allocUnsafeSlow(firstBytes);
     this.#view = viewOf(this.#bytes);
   }
@@ -118,7 +118,7 @@ export class FrameWriter {
   }
 
   /** Writes an unsigned field whose number is 16 or more, so that its key takes several bytes. */
-  farUint(field: number, value: number): void {
+  wideKeyUint(field: number, value: number): void {
     this.#room(2 * varintBytesMax);
     this.#varint(field * 8);
     this.#varint(value);

@@ -74,7 +74,7 @@ export function writeHit(
     if (near.ttlMs !== 0) to.uint(0x38, near.ttlMs);
     for (const tag of near.tags) to.text(0x7a, tag);
   }
-  if (hot !== undefined) to.farUint(16, hot.ms);
+  if (hot !== undefined) to.wideKeyUint(16, hot.ms);
   to.end(inner, expected);
   to.end(start, expected);
 }

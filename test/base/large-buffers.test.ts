@@ -1,7 +1,7 @@
 // Buffers for large values are reused, and never by two users at once.
 import { expect, it, onTestFinished } from "vitest";
 import {
-  giveLargeBuffer,
+  releaseLargeBuffer,
   reuseLargeBuffers,
   takeLargeBuffer,
 } from "../../src/base/large-buffers.js";
@@ -18,7 +18,7 @@ it("hands a returned buffer out once, for any value of about its size", () => {
   reuseLargeBuffers({ keep: (buffer) => new WeakRef(buffer), onTake: () => undefined });
   onTestFinished(() => reuseLargeBuffers(undefined));
   const first = takeLargeBuffer(8 * mib + 100);
-  giveLargeBuffer(first);
+  releaseLargeBuffer(first);
   expect(takeLargeBuffer(2 * mib) === first).toBe(false);
   expect(takeLargeBuffer(8_000_000) === first).toBe(true);
   expect(takeLargeBuffer(8_000_000) === first).toBe(false);

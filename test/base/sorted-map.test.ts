@@ -38,15 +38,15 @@ describe("a sorted map", () => {
       Array.from({ length: 500 }, (_, at) => [`k${at}`, at] as const),
     );
     const now = old.with("k7", -7).with("new", 1).without("k300");
-    expect([...now.unlike(old)]).toEqual([
+    expect([...now.changedFrom(old)]).toEqual([
       ["k7", -7],
       ["new", 1],
     ]);
-    expect([...old.unlike(now)]).toEqual([
+    expect([...old.changedFrom(now)]).toEqual([
       ["k300", 300],
       ["k7", 7],
     ]);
-    expect([...now.unlike(now)]).toEqual([]);
+    expect([...now.changedFrom(now)]).toEqual([]);
   });
 
   it.each([1000, 10_000])(

@@ -101,11 +101,11 @@ describe("the hit ratio curve", () => {
     const node = new LedShards({ config: { maxBytes: 160_000 }, curves: false });
     for (let at = 0; at < 200; at++) node.getOrLoad(`k${at}`, value);
     expect(countsOf(node)).toBeUndefined();
-    node.engine.curves.pass(0);
+    node.engine.curves.advance(0);
     for (let at = 0; at < 200; at++) node.read(`k${at}`);
     expect(node.curve()).toEqual([1, 1, 1, 1, 1]);
-    node.shards[0]?.store.countFor(false);
-    node.engine.curves.pass(1000);
+    node.shards[0]?.store.setPrimary(false);
+    node.engine.curves.advance(1000);
     expect(node.engine.curves.tableBytes).toBe(0);
   });
 

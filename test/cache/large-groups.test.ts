@@ -90,7 +90,7 @@ it("does not evict a new item because its predecessor has expired", () => {
 
 it("admits no write that would exceed a hard limit together with deferred items", () => {
   const shard = shardWith({ config: { shareBytes: 400_000, config: { eviction: "none" } } });
-  shard.store.countFor(true, false);
+  shard.store.setPrimary(true, false);
   run(shard, true, setAll("new"));
   expect(shard.engine.hasDeferred()).toBe(true);
   for (let at = 0; at < 1000; at++) shard.send(setRequest(`other${at}`, "v".repeat(400)));

@@ -40,7 +40,7 @@ function primary() {
       waits.add(request, call, done.awaits);
       return true;
     }
-    if (done.kind === "apply") waits.noted(done.records, call.now);
+    if (done.kind === "apply") waits.onRecords(done.records, call.now);
     const answer = decodeResponse((done.kind === "apply" ? done.step : done)?.result ?? utf8(""));
     if (answer.kind === "lock")
       responses.push({ owner: owners.get(payloadBytes(request.call)) ?? "", ...answer });

@@ -151,7 +151,7 @@ it("keeps nothing of a deleted namespace on a replica that never evicts", async 
   const at = { sequence: sequence(firstEpoch), now: shardTime(1) };
   applyRecord(state, namespaceRecord(0), at);
   const namespace = new WeakRef(state.named("n0") ?? state);
-  state.suspects.addAll();
+  state.watchlist.addAll();
   applyRecord(state, { kind: "drop", namespace: namespaceId(100), version: 1000 }, at);
   await new Promise((resolve) => setImmediate(resolve));
   collect();

@@ -70,7 +70,7 @@ describe("pages", () => {
     };
     const config = { shareBytes: 10 * mib, config: { maxBytes: 40 * mib } };
     const shard = shardWith({ steps, config });
-    shard.store.countFor(true);
+    shard.store.setPrimary(true);
     const grow = step("{k}a");
     while (count < 50) shard.send(grow);
     expect(shard.refusal(grow)).toMatch(/ITEM_TOO_LARGE.*max_bytes, 41943040 bytes/);
@@ -192,7 +192,7 @@ describe("pages", () => {
     for (let from = 0; from < walkEnd; ) {
       const chunk = shard.store.walk(from, 100, { to: walkEnd, isHeld });
       replica.store.seed(chunk.items);
-      for (const hash of chunk.skipped) expect(replica.store.takeBack(hash)).toBe(true);
+      for (const hash of chunk.skipped) expect(replica.store.restoreItem(hash)).toBe(true);
       replica.store.sweep(sequence(replica.last), 1000);
       from = chunk.to;
     }

@@ -41,11 +41,11 @@ export class LedShards {
 
   constructor({ config, shards = 1, curves = true }: LedOptions) {
     this.#hasCurves = curves;
-    if (curves) this.engine.curves.pass(0);
+    if (curves) this.engine.curves.advance(0);
     this.shards = Array.from({ length: shards }, (_, id) => {
       const shard = { store: this.engine.open(shardId(id)), last: firstEpoch - 1 };
       this.#log(shard, { kind: "epoch", epoch: epoch(1) });
-      shard.store.countFor(true);
+      shard.store.setPrimary(true);
       return shard;
     });
     this.configure(config);
@@ -70,7 +70,7 @@ export class LedShards {
   wait(ms: number): void {
     this.now += ms;
     if (this.now - this.#passedAt < 1000) return;
-    if (this.#hasCurves) this.engine.curves.pass(this.now - this.#passedAt);
+    if (this.#hasCurves) this.engine.curves.advance(this.now - this.#passedAt);
     this.#passedAt = this.now;
     this.logEverywhere({ kind: "time", now: shardTime(Math.floor(this.now)) });
   }
@@ -100,12 +100,12 @@ export class LedShards {
     }
     if (!this.engine.isCrowded) return;
     for (const one of this.shards) this.#evict(one.store.overflow(100_000));
-    this.engine.endCrowding();
+    this.engine.finishEviction();
   }
 
   /** The hit ratios that the node expects at each scale. */
   curve(): readonly number[] {
-    this.engine.curves.pass(1);
+    this.engine.curves.advance(1);
     const curve = missCurveOf([...this.engine.curves.counts().values()]);
     return curve?.missesPerSecond.map((misses) => 1 - misses / curve.readsPerSecond) ?? [];
   }

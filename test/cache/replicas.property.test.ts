@@ -219,7 +219,7 @@ describe("a rewind by key", () => {
         newPrimary.log({ kind: "epoch", epoch: epoch(2) });
         for (const step of after.slice(0, 30)) newPrimary.run(step);
         if (reads) deposed.store.walk(0, 1e9);
-        deposed.store.giveUpAfter(acked);
+        deposed.store.rollBackAfter(acked);
         deposed.store.importTables(newPrimary.store.exportTables());
         for (const name of [...deposed.touched, ...newPrimary.touched]) {
           const item = newPrimary.store.copyOf(name);

@@ -44,8 +44,8 @@ it("reports items read since their write, or possibly read on another primary", 
   const node = new LedShards({ config, curves: false });
   const store = node.shards[0]?.store;
   node.send(setRequest("inherited", "v"));
-  store?.countFor(false);
-  store?.countFor(true);
+  store?.setPrimary(false);
+  store?.setPrimary(true);
   for (const key of ["read", "unread", "rewritten"]) node.send(setRequest(key, "v"));
   node.send(setRequest("expired", "v", { ttl: 10 }));
   for (const key of ["read", "rewritten"]) node.read(key);

@@ -54,7 +54,7 @@ export class ShardWorld {
     this.#lagging = options.lagging;
     const { clusterVersion = spokenVersions.newest } = options;
     this.#clusterVersion = clusterVersion;
-    for (const engine of [this.engine, this.#other]) engine.speak(clusterVersion);
+    for (const engine of [this.engine, this.#other]) engine.setClusterVersion(clusterVersion);
     this.log({ kind: "epoch", epoch: epoch(1) });
     for (const name of namespaceNames) this.#create(name);
   }

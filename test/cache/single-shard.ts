@@ -31,7 +31,7 @@ export class LoneShard {
 
   constructor(options: LoneOptions = {}, beginning = firstEpoch) {
     this.engine = createCacheEngine(options);
-    this.engine.speak(options.clusterVersion ?? spokenVersions.newest);
+    this.engine.setClusterVersion(options.clusterVersion ?? spokenVersions.newest);
     this.store = this.engine.open(shardId(0));
     this.last = beginning - 1;
     this.log({ kind: "epoch", epoch: epoch(1) });

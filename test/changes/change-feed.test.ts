@@ -1,7 +1,12 @@
 // The invalidations of the change feed and the positions that it confirms, without any database.
 import { expect, it } from "vitest";
 import { ChangeFeed } from "../../src/changes/change-feed.js";
-import { isShown, logPosition, positionText, snapshotOf } from "../../src/changes/log-position.js";
+import {
+  isVisibleIn,
+  logPosition,
+  positionText,
+  snapshotOf,
+} from "../../src/changes/log-position.js";
 
 const snapshotAt = (next: number, ...running: number[]) =>
   snapshotOf(`${Math.min(next, ...running)}:${next}:${running.join(",")}`);
@@ -26,20 +31,20 @@ function keysOf(batch: ReturnType<ChangeFeed["take"]>): string[] {
 it("invalidates a commit only once readers see it", () => {
   const feed = feedWith();
   expect(feed.take()).toBeUndefined();
-  feed.seen(snapshotAt(9, 7));
+  feed.onSnapshot(snapshotAt(9, 7));
   expect(feed.awaitsSnapshot).toBe(true);
   expect(feed.take()).toBeUndefined();
-  feed.seen(snapshotAt(9));
+  feed.onSnapshot(snapshotAt(9));
   expect(keysOf(feed.take())).toEqual(["a"]);
   expect(feed.awaitsSnapshot).toBe(false);
 });
 
 it("confirms a position once everything before it has receipts", () => {
   const feed = feedWith();
-  feed.seen(snapshotAt(8));
+  feed.onSnapshot(snapshotAt(8));
   const first = feed.take();
   commit(feed, 8, ["b"], 200n);
-  feed.seen(snapshotAt(9));
+  feed.onSnapshot(snapshotAt(9));
   const second = feed.take();
   expect(feed.confirmed).toBe(10n);
   if (second) feed.received(second);
@@ -52,7 +57,7 @@ it("confirms a position once everything before it has receipts", () => {
 it("does not let a hidden commit hold up a visible one, but confirms neither before the other", () => {
   const feed = feedWith();
   commit(feed, 8, ["b"], 200n);
-  feed.seen(snapshotAt(9, 7));
+  feed.onSnapshot(snapshotAt(9, 7));
   const batch = feed.take();
   expect(keysOf(batch)).toEqual(["b"]);
   if (batch) feed.received(batch);
@@ -69,7 +74,7 @@ it("confirms the received WAL position when nothing is pending", () => {
   feed.commit(100n);
   feed.advanceTo(150n);
   expect(feed.confirmed).toBe(50n);
-  feed.seen(snapshotAt(8));
+  feed.onSnapshot(snapshotAt(8));
   const batch = feed.take();
   if (batch) feed.received(batch);
   expect(feed.confirmed).toBe(150n);
@@ -77,7 +82,7 @@ it("confirms the received WAL position when nothing is pending", () => {
 
 it("invalidates a second time once the replicas have the change", () => {
   const feed = feedWith({ replicas: 1 });
-  feed.seen(snapshotAt(8));
+  feed.onSnapshot(snapshotAt(8));
   const first = feed.take();
   if (first) feed.received(first);
   feed.advanceTo(300n);
@@ -96,11 +101,11 @@ it("invalidates a second time once the replicas have the change", () => {
 it("releases WAL despite a dead replica if no other worker can resume from it", () => {
   const feed = new ChangeFeed({ from: 10n, replicas: 1, hasSuccessors: false });
   commit(feed, 7, ["a"], 100n);
-  feed.seen(snapshotAt(8));
+  feed.onSnapshot(snapshotAt(8));
   const first = feed.take();
-  expect(feed.forgettable).toBe(10n);
+  expect(feed.discardable).toBe(10n);
   if (first) feed.received(first);
-  expect([feed.forgettable, feed.confirmed]).toEqual([100n, 10n]);
+  expect([feed.discardable, feed.confirmed]).toEqual([100n, 10n]);
   // The keys must still be invalidated for readers of the replica.
   feed.replayed(0, 100n);
   expect(keysOf(feed.take())).toEqual(["a"]);
@@ -116,7 +121,7 @@ it("applies backpressure to a large transaction until its changes are sent", () 
     feed.change("users", (to) => to.addKey("users", key));
   };
   change();
-  feed.seen(snapshotAt(8));
+  feed.onSnapshot(snapshotAt(8));
   for (; at < 100_000; ) {
     while (!feed.isFull && at < 100_000) change();
     for (let batch = feed.take(); batch; batch = feed.take()) {
@@ -147,7 +152,7 @@ it("invalidates everything once if a transaction changes more rows than are cach
   };
   change("users", 4096);
   expect(feed.awaitedItems).toBe("users");
-  feed.counted("users", 5000);
+  feed.setItemCount("users", 5000);
   change("orders", 3);
   change("users", 903);
   expect(feed.isCovered("users")).toBe(false);
@@ -156,7 +161,7 @@ it("invalidates everything once if a transaction changes more rows than are cach
   // Readers may load old rows until they see the transaction.
   sendAll();
   expect(sent).toEqual([]);
-  feed.seen(snapshotAt(8));
+  feed.onSnapshot(snapshotAt(8));
   sendAll();
   change("users", 50_000);
   sendAll();
@@ -173,7 +178,7 @@ it("invalidates a target once per transaction, however many rows map to it", () 
   const feed = new ChangeFeed({ from: 0n, replicas: 0 });
   feed.begin(7, 99n);
   feed.change("users", (to) => to.addTag("users", "org:1"));
-  feed.seen(snapshotAt(8));
+  feed.onSnapshot(snapshotAt(8));
   const first = feed.take();
   expect(first?.targets.size).toBe(1);
   for (let row = 0; row < 10_000; row++) {
@@ -191,10 +196,10 @@ it("invalidates a target once per transaction, however many rows map to it", () 
 it("includes unsent keys in a whole-namespace invalidation", () => {
   const feed = new ChangeFeed({ from: 0n, replicas: 0 });
   feed.begin(7, 99n);
-  feed.seen(snapshotAt(8));
+  feed.onSnapshot(snapshotAt(8));
   for (let at = 0; at < 9000; at++) {
     feed.change("users", (to) => to.addKey("users", `${at}`));
-    feed.counted("users", 9000);
+    feed.setItemCount("users", 9000);
   }
   feed.commit(100n);
   for (let batch = feed.take(); batch; batch = feed.take()) {
@@ -209,15 +214,9 @@ it("tracks 64-bit transaction ids across 32-bit wraparound", () => {
   const epoch = 3n << 32n;
   const snapshot = snapshotOf(`${epoch - 5n}:${epoch + 10n}:${epoch - 2n},${epoch + 4n}`);
   const last = 2 ** 32;
-  expect([last - 6, last - 2, last - 1, 3, 4, 9, 10].map((id) => isShown(snapshot, id))).toEqual([
-    true,
-    false,
-    true,
-    true,
-    false,
-    true,
-    false,
-  ]);
+  expect(
+    [last - 6, last - 2, last - 1, 3, 4, 9, 10].map((id) => isVisibleIn(snapshot, id)),
+  ).toEqual([true, false, true, true, false, true, false]);
 });
 
 it("parses and formats LSNs like PostgreSQL", () => {

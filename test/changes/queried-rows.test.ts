@@ -12,7 +12,7 @@ function tagsAfter(changes: readonly RowChange[], columns: QueriedColumn[] = [])
   feed.begin(7, 99n);
   for (const change of changes) rows.changed(feed, change);
   feed.commit(100n);
-  feed.seen(snapshotOf("8:8:"));
+  feed.onSnapshot(snapshotOf("8:8:"));
   return [...(feed.take()?.targets.entries() ?? [])].flatMap(([, { tags }]) => [...tags]);
 }
 

@@ -3,7 +3,7 @@
 import fc from "fast-check";
 import { expect, it } from "vitest";
 import { coresFor, sizeOf, type Workload } from "../../cli/sizing.js";
-import { type BudgetBasis, roomFor } from "../../src/control/commands/budget.js";
+import { type BudgetBasis, largestFittingSize } from "../../src/control/commands/budget.js";
 import { defaultSettings } from "../../src/model/settings.js";
 import { cachectl, cachectlJson } from "./run-cachectl.js";
 
@@ -33,7 +33,9 @@ it("recommends clusters that keep budget, replicas and throughput with one node 
       namespaces: new Map(),
       settings: { ...defaultSettings, copies: demand.copies },
     };
-    expect(roomFor("all", basis as unknown as BudgetBasis)).toBeGreaterThanOrEqual(maxBytes);
+    expect(largestFittingSize("all", basis as unknown as BudgetBasis)).toBeGreaterThanOrEqual(
+      maxBytes,
+    );
     expect(left).toBeGreaterThanOrEqual(Math.max(2, demand.copies));
     expect(coresFor(home, left, demand) / left).toBeLessThanOrEqual(0.6);
     expect(home.memoryBytes).toBeLessThanOrEqual(demand.memoryBytesMax);

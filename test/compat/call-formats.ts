@@ -93,7 +93,7 @@ export const answerFormat = {
     calls.call({ to: peer, ...request, decode: (payload) => payload }, (outcome) => {
       if (outcome.kind === "answered") heard = outcome.answer;
     });
-    calls.receiveAnswer(peer, bytes);
+    calls.receiveResponse(peer, bytes);
     if (heard === undefined) throw new Error("an answer that nobody waits for");
     return { id, payload: heard };
   },

@@ -137,7 +137,7 @@ const tables: Format = {
     version,
   ) => {
     const engine = createCacheEngine();
-    engine.speak(version);
+    engine.setClusterVersion(version);
     const store = engine.open(shardId(0));
     if (read !== undefined) store.importTables(read);
     for (const [sequence, time, record] of records ?? []) {

@@ -1,7 +1,7 @@
 // Programs written against a release keep working: its SDK, command line, APIs, flags and
 // configuration still exist, and nothing new is required.
 import { describe, expect, it } from "vitest";
-import { firstShardsFor } from "../../src/model/first-shards.js";
+import { defaultShardCount } from "../../src/model/first-shards.js";
 import { type Configured, configOf, configOfArgs } from "./configured.js";
 import { leftBy, releases } from "./releases.js";
 import { broken, surfaces } from "./surfaces.js";
@@ -31,7 +31,7 @@ for (const release of releases) {
         const namesShards = JSON.stringify([file, words]).includes("shards");
         const expected = namesShards
           ? config
-          : { ...config, shards: firstShardsFor(Number(today["nodes"])) };
+          : { ...config, shards: defaultShardCount(Number(today["nodes"])) };
         // The default stop timeout grows with the memory, and never shrinks.
         const hasLongerStop =
           !/stop-?timeout/i.test(JSON.stringify([file, words])) &&

@@ -11,17 +11,17 @@ const state = { nodes } as unknown as ControlState;
 const five = ids.slice(0, 5);
 
 function step(request: Partial<VoterInput>) {
-  const noNodes = { gone: [], wiped: [], leaving: [], able: [] };
+  const noNodes = { gone: [], wiped: [], leaving: [], eligible: [] };
   return nextVoterStep(state, { voters: five, ...noNodes, ...request });
 }
 
 it("leaves the voters alone while none is gone", () => {
-  expect(step({ able: [n6] })).toBeUndefined();
+  expect(step({ eligible: [n6] })).toBeUndefined();
 });
 
 it("passes a vote on to a node that has the log", () => {
-  expect(step({ gone: [n5], able: [n6] })).toEqual({ add: [n6], remove: [n5] });
-  expect(step({ leaving: [n4], able: [n6] })).toEqual({ add: [n6], remove: [n4] });
+  expect(step({ gone: [n5], eligible: [n6] })).toEqual({ add: [n6], remove: [n5] });
+  expect(step({ leaving: [n4], eligible: [n6] })).toEqual({ add: [n6], remove: [n4] });
 });
 
 it("makes five voters three when two are gone, and only then", () => {

@@ -36,7 +36,7 @@ function nodeOne({ mayLive = true } = {}) {
   const reached = new Map<string, PeerFacts>();
   const [arrivals, reasons]: string[][] = [[], []];
   const transport = {
-    onMeeting: (host: typeof receive) => {
+    onPeerConnect: (host: typeof receive) => {
       receive = host;
     },
     onAdmission: (listener: typeof onAdmission) => {

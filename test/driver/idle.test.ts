@@ -84,7 +84,7 @@ describe("an idle cluster", () => {
     const replicas = nodes.flatMap(({ driver }) => [...driver.copies()]);
     let visits = 0;
     for (const { replica } of replicas) {
-      for (const name of ["tick", "rest"] as const) {
+      for (const name of ["tick", "recordIdle"] as const) {
         const visit = replica[name].bind(replica);
         replica[name] = (now) => {
           visits++;

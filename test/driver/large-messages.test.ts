@@ -37,7 +37,7 @@ function echo(lost?: number): { outcome: CallOutcome<boolean> | undefined; queue
     if (message === undefined || count === lost) continue;
     const [receiver, from] = message.to === "n1" ? [n1, nodeId("n2")] : [n2, nodeId("n1")];
     if (message.kind === "call") receiver.receiveCall(from, message.payload);
-    else receiver.receiveAnswer(from, message.payload);
+    else receiver.receiveResponse(from, message.payload);
   }
   now = deadline;
   n1.tick(now);

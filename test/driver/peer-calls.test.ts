@@ -75,8 +75,8 @@ it("responds to a call once", () => {
   requester.ask("hello");
   server.calls.receiveCall(n1, payloadOf(requester.sent[0]));
   const answer = payloadOf(server.sent[0]);
-  requester.calls.receiveAnswer(n2, answer);
-  requester.calls.receiveAnswer(n2, answer);
+  requester.calls.receiveResponse(n2, answer);
+  requester.calls.receiveResponse(n2, answer);
   requester.pass(200);
   expect(requester.outcomes).toEqual([{ kind: "answered", answer: "hello" }]);
 });
@@ -88,7 +88,7 @@ it("ignores a response to a previous incarnation's call (I15)", () => {
   before.ask("set A");
   restarted.ask("set B");
   server.calls.receiveCall(n1, payloadOf(before.sent[0]));
-  restarted.calls.receiveAnswer(n2, payloadOf(server.sent[0]));
+  restarted.calls.receiveResponse(n2, payloadOf(server.sent[0]));
   expect(restarted.outcomes).toEqual([]);
   restarted.pass(200);
   expect(restarted.outcomes).toEqual([{ kind: "timed-out" }]);
@@ -99,7 +99,7 @@ it("accepts a response only from the called peer", () => {
   const server = echo(idOf("b"));
   requester.ask("hello");
   server.calls.receiveCall(n1, payloadOf(requester.sent[0]));
-  requester.calls.receiveAnswer(nodeId("n3"), payloadOf(server.sent[0]));
+  requester.calls.receiveResponse(nodeId("n3"), payloadOf(server.sent[0]));
   expect(requester.outcomes).toEqual([]);
 });
 
@@ -116,7 +116,7 @@ it("fails and reports a call whose response does not decode", () => {
     throw new DecodeError("no such answer");
   });
   server.calls.receiveCall(n1, payloadOf(requester.sent[0]));
-  expect(() => requester.calls.receiveAnswer(n2, payloadOf(server.sent[0]))).toThrow(DecodeError);
+  expect(() => requester.calls.receiveResponse(n2, payloadOf(server.sent[0]))).toThrow(DecodeError);
   expect(requester.outcomes).toEqual([{ kind: "timed-out" }]);
 });
 
@@ -134,10 +134,10 @@ it("passes a late response to its handler once", () => {
   requester.pass(200);
   server.calls.receiveCall(n1, payloadOf(requester.sent[0]));
   const answer = payloadOf(server.sent[0]);
-  requester.calls.receiveAnswer(nodeId("n3"), answer);
+  requester.calls.receiveResponse(nodeId("n3"), answer);
   expect(late).toEqual([]);
-  requester.calls.receiveAnswer(n2, answer);
-  requester.calls.receiveAnswer(n2, answer);
+  requester.calls.receiveResponse(n2, answer);
+  requester.calls.receiveResponse(n2, answer);
   expect([late, outcomes]).toEqual([["lease"], ["timed-out"]]);
 });
 
@@ -149,7 +149,7 @@ it("reports a lost connection once, and still delivers the answer", () => {
   requester.link.lose(n2);
   requester.link.lose(n2);
   server.calls.receiveCall(n1, payloadOf(requester.sent[0]));
-  requester.calls.receiveAnswer(n2, payloadOf(server.sent[0]));
+  requester.calls.receiveResponse(n2, payloadOf(server.sent[0]));
   expect(requester.resent).toEqual(["hello"]);
   expect(requester.outcomes).toEqual([{ kind: "answered", answer: "hello" }]);
 });
@@ -165,7 +165,7 @@ it("reports an answer that the server's queue rejected, and no earlier or later 
   server.pass(20);
   server.pass(30);
   expect(server.sent).toHaveLength(2);
-  requester.calls.receiveAnswer(n2, payloadOf(server.sent[0]));
+  requester.calls.receiveResponse(n2, payloadOf(server.sent[0]));
   requester.calls.receiveCall(n2, payloadOf(server.sent[1]));
   expect(requester.resent).toEqual(["dropped"]);
 });

@@ -26,7 +26,8 @@ function callTogether(count: number): void {
     const decode = () => request;
     calls.call({ to, method: "data", payload, deadline: instant(1), decode }, () => undefined);
   }
-  for (const id of ids.splice(0)) calls.receiveAnswer(to, new Writer(8).varint(id).finishPooled());
+  for (const id of ids.splice(0))
+    calls.receiveResponse(to, new Writer(8).varint(id).finishPooled());
 }
 
 for (let burst = 0; burst < 3; burst++) callTogether(16_000);

@@ -22,7 +22,7 @@ it("drops a removed node's ledger and awaits no acknowledgement from it", () => 
   cluster.runFor(8000);
 
   const forget = vi.spyOn(PairFrames.prototype, "forget");
-  const isAnswerOwed = vi.spyOn(Contacts.prototype, "isAnswerOwed");
+  const isResponseOverdue = vi.spyOn(Contacts.prototype, "isResponseOverdue");
   onTestFinished(() => void vi.restoreAllMocks());
   const { incarnation } = running.driver.state.nodes.get(dead.id) ?? expect.fail("no record");
   const node = { node: dead.id, incarnation };
@@ -37,7 +37,9 @@ it("drops a removed node's ledger and awaits no acknowledgement from it", () => 
   expect(new Set(forget.mock.contexts).size).toBe(2);
   // An idle node ticks its replicas only when all are due, so it never checks individual ones.
   for (const one of cluster.nodes.values()) one.running?.driver.onTick(() => "again");
-  isAnswerOwed.mockClear();
+  isResponseOverdue.mockClear();
   cluster.runFor(3000);
-  expect(new Set(isAnswerOwed.mock.results.map(({ value }) => value))).toEqual(new Set([false]));
+  expect(new Set(isResponseOverdue.mock.results.map(({ value }) => value))).toEqual(
+    new Set([false]),
+  );
 });

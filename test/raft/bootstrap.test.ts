@@ -3,7 +3,11 @@
 import { describe, expect, it } from "vitest";
 import { Random } from "../../src/base/random.js";
 import { type NodeId, nodeId } from "../../src/model/ids.js";
-import { type BootstrapStatus, ClusterBootstrap, type GivenUp } from "../../src/raft/bootstrap.js";
+import {
+  type BootstrapPromises,
+  type BootstrapStatus,
+  ClusterBootstrap,
+} from "../../src/raft/bootstrap.js";
 import type { GroupMember } from "../../src/raft/membership.js";
 import { member } from "./sim-node.js";
 
@@ -18,7 +22,7 @@ const textOf = (voters: readonly GroupMember[]) =>
 
 type Disk = {
   readonly self: GroupMember;
-  promise: GivenUp;
+  promise: BootstrapPromises;
   /** The group that this node started. */
   begun: readonly GroupMember[] | undefined;
 };
@@ -61,7 +65,7 @@ class World {
     const other = random.pick(names.filter((name) => name !== id));
     const status = this.#statusOf(other);
     this.#processes.get(other)?.founding.onRequest(id, process.founding.request);
-    if (status === undefined) process.founding.silent(other);
+    if (status === undefined) process.founding.onTimeout(other);
     else if (!random.chance(chances.loss)) {
       const { members: knew } = process.founding;
       this.#responses.push({ to: id, by: process, from: other, word: status, knew });

@@ -82,11 +82,11 @@ it("omits an ack only if the frame's acknowledgement tells the same primary the 
   const [earlier, append] = [appendOf("a"), appendOf("b")];
   const { replica } = backup;
   for (const one of [earlier, append]) replica.receive(primary.member, one, world.instant);
-  expect(replica.yieldAck(backup.member, append)).toBe(false);
+  expect(replica.coalesceAck(backup.member, append)).toBe(false);
   for (const other of [{ epoch: append.epoch - 1 }, { round: append.round + 1 }, earlier]) {
-    expect(replica.yieldAck(primary.member, { ...append, ...other } as Append)).toBe(false);
+    expect(replica.coalesceAck(primary.member, { ...append, ...other } as Append)).toBe(false);
   }
-  expect(replica.yieldAck(primary.member, append)).toBe(true);
-  expect(replica.yieldAck(primary.member, append)).toBe(false);
+  expect(replica.coalesceAck(primary.member, append)).toBe(true);
+  expect(replica.coalesceAck(primary.member, append)).toBe(false);
   expect(backup.drain()).toBeUndefined();
 });

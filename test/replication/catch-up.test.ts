@@ -356,9 +356,9 @@ it("a replica that does not fit requests evictions, but not indefinitely", () =>
   };
   world.join("n2");
   world.run(5000);
-  expect(joining.replica.lacksRoom).toBe(true);
+  expect(joining.replica.isOutOfMemory).toBe(true);
   world.run(85_000);
-  expect(joining.replica.lacksRoom).toBe(false);
+  expect(joining.replica.isOutOfMemory).toBe(false);
 });
 
 it("a quiet pair sends heartbeats only, about ten a second", () => {

@@ -24,14 +24,14 @@ describe("an idle replica", () => {
   it("gets a heartbeat once its node's response is overdue, and counts as silent since", () => {
     const contacts = requestedAt(1000);
     expect(contacts.mayIdle(other, instant(700), instant(1200), everyMs)).toBe(true);
-    expect(contacts.isAnswerOwed(instant(1200), everyMs)).toBe(false);
-    expect(contacts.isAnswerOwed(instant(1201), everyMs)).toBe(true);
+    expect(contacts.isResponseOverdue(instant(1200), everyMs)).toBe(false);
+    expect(contacts.isResponseOverdue(instant(1201), everyMs)).toBe(true);
     expect(contacts.mayIdle(other, instant(700), instant(1201), everyMs)).toBe(false);
     contacts.recordRequest(other, instant(1201));
     expect(contacts.silentSince(other)).toBe(1000);
     contacts.recordContact(other);
     expect(contacts.silentSince(other)).toBeUndefined();
-    expect(contacts.isAnswerOwed(instant(1300), everyMs)).toBe(false);
+    expect(contacts.isResponseOverdue(instant(1300), everyMs)).toBe(false);
   });
 
   it("joins another's heartbeat after a long time without its own", () => {

@@ -6,7 +6,7 @@ import { Reader } from "../../src/base/binary.js";
 import { viewOf } from "../../src/base/byte-ranges.js";
 import { concatBytes, utf8 } from "../../src/base/bytes.js";
 import { PlainItem } from "../../src/model/plain-item.js";
-import { PlainReader, roomForPlain, writePlain } from "../../src/replication/plain-record.js";
+import { PlainReader, plainSizeMax, writePlain } from "../../src/replication/plain-record.js";
 import { bytesOfRecord, decodeStreamRecord } from "../../src/replication/stream-record.js";
 
 const number = fc.oneof(
@@ -42,7 +42,7 @@ const anyItem = fc
   });
 
 function written(item: PlainItem): Uint8Array {
-  const buffer = new Uint8Array(roomForPlain(item)).fill(0xee);
+  const buffer = new Uint8Array(plainSizeMax(item)).fill(0xee);
   return buffer.subarray(0, writePlain(viewOf(buffer), 0, item));
 }
 

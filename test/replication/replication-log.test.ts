@@ -103,10 +103,10 @@ describe("the replication log", () => {
 
   it("reuses a bounded number of large buffers for similarly sized records", () => {
     const memory = new LogMemory(256 * mib);
-    const pieces = Array.from({ length: 20 }, () => memory.piece(200_000));
-    for (const piece of pieces) memory.giveBack(piece);
-    expect(pieces).not.toContain(memory.piece(100_000));
-    const again = Array.from({ length: 20 }, () => memory.piece(200_100));
+    const pieces = Array.from({ length: 20 }, () => memory.allocate(200_000));
+    for (const piece of pieces) memory.recycle(piece);
+    expect(pieces).not.toContain(memory.allocate(100_000));
+    const again = Array.from({ length: 20 }, () => memory.allocate(200_100));
     expect(new Set(again).size).toBe(20);
     expect(again.filter((piece) => pieces.includes(piece))).toHaveLength(10);
     for (const { byteLength } of again) expect(byteLength).toBeGreaterThanOrEqual(200_100);

@@ -142,7 +142,7 @@ export class World {
   tellAll(): void {
     for (const [name, node] of this.nodes) {
       if (this.deaf.has(name)) continue;
-      node.engine.speak(this.clusterVersion);
+      node.engine.setClusterVersion(this.clusterVersion);
       node.configure(this.#shard, this.instant);
     }
     this.carryOut();

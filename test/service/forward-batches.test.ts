@@ -22,7 +22,7 @@ function pair(padding = "") {
   const start = (self: typeof sender, peer: () => PeerCalls) => {
     const send = (_to: unknown, _lane: unknown, { kind, payload }: PeerMessage): boolean => {
       messages.push(kind);
-      turns.push(() => peer()[kind === "call" ? "receiveCall" : "receiveAnswer"](self, payload));
+      turns.push(() => peer()[kind === "call" ? "receiveCall" : "receiveResponse"](self, payload));
       return true;
     };
     const transport = { send, onLoss: () => undefined } as unknown as PeerTransport;

@@ -64,7 +64,7 @@ function setUp() {
         const answer = forwardResponse.encode({ ok: false, error, shard: undefined });
         const id = new Reader(payload).varint();
         queueMicrotask(() => {
-          calls.receiveAnswer(to, new Writer().varint(id).raw(answer).finish());
+          calls.receiveResponse(to, new Writer().varint(id).raw(answer).finish());
         });
         return true;
       },

@@ -66,7 +66,7 @@ function write(stage: Stage, batch: Batch): string[] {
 function isWithinMemory(stage: Stage): true {
   for (const { id, running } of stage.cluster.nodes.values()) {
     for (const { shard, replica } of running?.driver.copies() ?? []) {
-      stage.demand(!replica.lacksRoom, "I41", `${id} has run out of memory for shard ${shard}`);
+      stage.demand(!replica.isOutOfMemory, "I41", `${id} has run out of memory for shard ${shard}`);
     }
   }
   return true;

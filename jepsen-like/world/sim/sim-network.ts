@@ -3,7 +3,11 @@
 
 import type { Random } from "../../../src/base/random.js";
 import { firstReleaseVersions } from "../../../src/compat/first-release.js";
-import { type ClusterVersion, speaks, spokenVersions } from "../../../src/model/cluster-version.js";
+import {
+  type ClusterVersion,
+  spokenVersions,
+  supportsVersion,
+} from "../../../src/model/cluster-version.js";
 import { type ClusterId, isSuccessor, type NodeId } from "../../../src/model/ids.js";
 import { limits } from "../../../src/model/limits.js";
 import type {
@@ -202,7 +206,7 @@ export class SimNetwork {
         endpoint.cluster = id;
       },
       successor: () => endpoint.successor,
-      onMeeting: (receive) => {
+      onPeerConnect: (receive) => {
         endpoint.receive = receive;
       },
       onAdmission: (receive) => {
@@ -479,7 +483,9 @@ function agree(one: Endpoint, other: Endpoint): boolean {
     return false;
   }
   const version = Math.max(one.version, other.version);
-  return speaks(one.facts.versions, version) && speaks(other.facts.versions, version);
+  return (
+    supportsVersion(one.facts.versions, version) && supportsVersion(other.facts.versions, version)
+  );
 }
 
 function isCall({ kind }: PeerMessage): boolean {

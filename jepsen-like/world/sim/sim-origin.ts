@@ -5,10 +5,10 @@ import { utf8 } from "../../../src/base/bytes.js";
 import type { Random } from "../../../src/base/random.js";
 import { type Batch, ChangeFeed } from "../../../src/changes/change-feed.js";
 import type { LogPosition } from "../../../src/changes/log-position.js";
-import { nextSlotStep, slotLine, slotName } from "../../../src/changes/slot-start.js";
+import { historyPrefix, nextSlotStep, slotName } from "../../../src/changes/slot-start.js";
 import {
-  mayForget,
-  mayLeave,
+  mayDiscardWal,
+  mayHandOver,
   nextWatchStep,
   type Reach,
   reaches,
@@ -79,7 +79,7 @@ export class SimOrigin {
     const { slots } = this.#options.database;
     const isTemporary = this.#slot === undefined;
     if (this.#feed !== undefined && this.#facts !== undefined && isTemporary) {
-      if (mayLeave(this.#facts)) slots.set(this.#nameFor(this.#catalogue), this.#feed.confirmed);
+      if (mayHandOver(this.#facts)) slots.set(this.#nameFor(this.#catalogue), this.#feed.confirmed);
     }
     this.disconnect();
   }
@@ -98,7 +98,7 @@ export class SimOrigin {
     const { database } = this.#options;
     const { slots, end } = database;
     const name = this.#nameFor(database.catalogue);
-    const line = slotLine("sim", this.#history());
+    const line = historyPrefix("sim", this.#history());
     const slotNames = [...slots.keys()].filter((one) => one.startsWith(line));
     const slot = slotNames.includes(name) ? name : slotNames[0];
     const isLost = slot !== undefined && database.lostSlots.has(slot);
@@ -202,17 +202,17 @@ export class SimOrigin {
       const isMapped = key !== undefined && !this.#catalogue.includes("away");
       for (let row = 0; isMapped && row < others; row++) {
         feed.change(namespace, (to) => to.addKey(namespace, `other-${row}`));
-        feed.counted(namespace, itemsMax);
+        feed.setItemCount(namespace, itemsMax);
       }
       if (isMapped) feed.change(namespace, (to) => to.addKey(namespace, key));
       feed.commit(end);
       this.#read = end;
     }
-    if (feed.awaitsSnapshot) feed.seen(database.snapshot());
+    if (feed.awaitsSnapshot) feed.onSnapshot(database.snapshot());
     feed.replayed(0, database.replayed);
     feed.replayed(1, database.end);
     for (let batch = feed.take(); batch !== undefined; batch = feed.take()) this.#send(feed, batch);
-    const mayDrop = this.#facts !== undefined && mayForget(this.#facts);
+    const mayDrop = this.#facts !== undefined && mayDiscardWal(this.#facts);
     if (this.#slot !== undefined && mayDrop && database.slots.has(this.#slot)) {
       database.slots.set(this.#slot, feed.confirmed);
     }

@@ -19,7 +19,7 @@ import { credentialsFor, tlsChannelOptions } from "../../platform/peer/peer-cred
 import type { TlsMaterial } from "../../platform/tls-material.js";
 import { closeStatusOf, statusOf } from "../../stream/grpc-stream.js";
 import { unsentCloseStatus } from "../../stream/unsent.js";
-import { directly, targetOf } from "../../wire/dialing.js";
+import { directChannelOptions, targetOf } from "../../wire/dialing.js";
 import { relayedPaths, relayHeader } from "../../wire/relay.js";
 import { callerOf } from "./guarded.js";
 import { MalformedRequest } from "./malformed-request.js";
@@ -46,7 +46,7 @@ const relayedMax = 1024;
 const unaryMsMax = 60_000;
 
 const channelOptions = {
-  ...directly,
+  ...directChannelOptions,
   ...tlsChannelOptions,
   "grpc.keepalive_time_ms": 2000,
   "grpc.keepalive_timeout_ms": 1500,

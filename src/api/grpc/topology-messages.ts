@@ -109,10 +109,10 @@ export function deltaUpdate(
   const { nodes, removedNodes } = changedNodes(before.map, map);
   const previous = SortedMap.of(before.state.namespaces);
   const present = SortedMap.of(state.namespaces);
-  const namespaces = [...present.unlike(previous)]
+  const namespaces = [...present.changedFrom(previous)]
     .map(([, one]) => one)
     .filter((one) => previous.get(one.name)?.version !== one.version);
-  const removedNamespaces = [...previous.unlike(present)]
+  const removedNamespaces = [...previous.changedFrom(present)]
     .map(([name]) => name)
     .filter((name) => !present.has(name));
   const lists = [shards, nodes, removedNodes, namespaces, removedNamespaces];

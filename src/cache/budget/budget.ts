@@ -9,8 +9,8 @@ import type { Handle } from "../eviction/item-access.js";
 import type { Namespace } from "../namespace.js";
 import type { Holder, ShardState } from "../shard-state.js";
 import type { Demand, Shortage } from "./demand.js";
-import { makeNodeRoom, payDebts } from "./node-room.js";
-import { type Choice, type Lack, Victims } from "./victims.js";
+import { evictForGrants, makeNodeRoom } from "./node-room.js";
+import { type Choice, type Shortfall, Victims } from "./victims.js";
 
 /** The most surplus items that one write evicts, which takes a fraction of a millisecond. */
 const excessStep = 256;
@@ -23,7 +23,7 @@ export const noEvictions: readonly Eviction[] = [];
 export const noItems: readonly Handle[] = [];
 
 /** The bytes to evict before the budget can grow by this much; 0 or less means none. */
-function lackingBytes(namespace: Namespace, growth: number, largest: number): number {
+function bytesShortfall(namespace: Namespace, growth: number, largest: number): number {
   const { budget } = namespace;
   // A write at least as large as the waiting one may use the space being freed.
   const wanted = growth < budget.wanted.bytes ? budget.wanted.bytes : 0;
@@ -31,15 +31,18 @@ function lackingBytes(namespace: Namespace, growth: number, largest: number): nu
 }
 
 /** The shortfall in items, or minus infinity if there is no item limit. */
-function lackingItems(namespace: Namespace, growth: number): number {
+function itemsShortfall(namespace: Namespace, growth: number): number {
   if (namespace.config.maxItems === 0) return Number.NEGATIVE_INFINITY;
   const { budget } = namespace;
   const wanted = growth < budget.wanted.items ? budget.wanted.items : 0;
   return budget.held.items + growth + wanted - budget.itemsMax;
 }
 
-function lackOf(namespace: Namespace, bytes: number, items: number, largest = 0): Lack {
-  return { bytes: lackingBytes(namespace, bytes, largest), items: lackingItems(namespace, items) };
+function shortfallOf(namespace: Namespace, bytes: number, items: number, largest = 0): Shortfall {
+  return {
+    bytes: bytesShortfall(namespace, bytes, largest),
+    items: itemsShortfall(namespace, items),
+  };
 }
 
 /** The evictions that make a write fit its namespace's limits and the nodes of its shard. */
@@ -51,33 +54,36 @@ export function evictionsFor(
   const choice: Choice = { evictions: [], items: [] };
   const writer = { state, namespace };
   return (
-    keepLimits(writer, demand, choice) ?? makeNodeRoom(writer, demand, choice) ?? choice.evictions
+    enforceLimits(writer, demand, choice) ??
+    makeNodeRoom(writer, demand, choice) ??
+    choice.evictions
   );
 }
 
 /**
  * Chooses expired items first, then the policy's victims. Returns undefined if the write then fits.
  */
-function keepLimits(writer: Holder, demand: Demand, choice: Choice): Shortage | undefined {
+function enforceLimits(writer: Holder, demand: Demand, choice: Choice): Shortage | undefined {
   const { state, namespace } = writer;
   const { growth, replaced, now } = demand;
-  const lack = lackOf(namespace, growth.bytes, growth.items, demand.largest);
-  if ((lack.bytes <= 0 && lack.items <= 0) || isAlone(namespace, demand, 0)) return undefined;
+  const shortfall = shortfallOf(namespace, growth.bytes, growth.items, demand.largest);
+  if ((shortfall.bytes <= 0 && shortfall.items <= 0) || isOnlyItem(namespace, demand, 0))
+    return undefined;
   // Replacements that are not larger than the old items always fit.
   if (namespace.mayRefuse && growth.items <= 0 && growth.bytes <= 0) {
     if (replaced.every((item) => state.isLive(namespace, item, now))) return undefined;
   }
-  const victims = new Victims(writer, lack, replaced, limits.evictionsPerWriteMax + 1, choice);
+  const victims = new Victims(writer, shortfall, replaced, limits.evictionsPerWriteMax + 1, choice);
   // A write need not evict all the surplus of a shrunken share, if it does not add to it.
-  victims.tolerate(lackOf(namespace, 0, 0), excessStep);
+  victims.tolerate(shortfallOf(namespace, 0, 0), excessStep);
   victims.takeExpired(now);
   victims.takeColdest(now);
   const { length } = choice.items;
   if (length > limits.evictionsPerWriteMax) return "later";
-  if (victims.areEnough || isAlone(namespace, demand, length)) return undefined;
+  if (victims.areEnough || isOnlyItem(namespace, demand, length)) return undefined;
   const isAllDirty = state.dirty.sizeOf(namespace.id).items >= namespace.budget.held.items;
-  if (!victims.areCutShort || !namespace.evicts || isAllDirty) {
-    return demand.mayExceedLimit && isWithinMargin(namespace, lack) ? undefined : "never";
+  if (!victims.areTruncated || !namespace.evicts || isAllDirty) {
+    return demand.mayExceedLimit && isWithinMargin(namespace, shortfall) ? undefined : "never";
   }
   return victims.areNearlyEnough ? undefined : "later";
 }
@@ -87,15 +93,15 @@ export function marginBytesOf(limit: number): number {
   return Math.max(margin.bytes, limit * margin.part);
 }
 
-function isWithinMargin({ budget }: Namespace, { bytes, items }: Lack): boolean {
+function isWithinMargin({ budget }: Namespace, { bytes, items }: Shortfall): boolean {
   const itemsMax = Math.max(margin.items, budget.itemsMax * margin.part);
   return bytes <= marginBytesOf(budget.bytesMax) && items <= itemsMax;
 }
 
 /** Whether the budget's only item is written. It may exceed this node's part of the budget. */
-function isAlone({ budget }: Namespace, { growth, replaced }: Demand, evicted: number): boolean {
+function isOnlyItem({ budget }: Namespace, { growth, replaced }: Demand, evicted: number): boolean {
   const others = budget.held.items - replaced.length - evicted;
-  return budget.isCommon && growth.items + replaced.length === 1 && others === 0;
+  return budget.isShared && growth.items + replaced.length === 1 && others === 0;
 }
 
 /**
@@ -105,12 +111,14 @@ function isAlone({ budget }: Namespace, { growth, replaced }: Demand, evicted: n
  */
 export function overflow(state: ShardState, max: number): readonly Eviction[] {
   const evictions: Eviction[] = [];
-  for (const namespace of state.suspects.crowded()) {
+  for (const namespace of state.watchlist.overBudget()) {
     if (evictions.length >= max) break;
     evictions.push(...overflowOf(state, namespace, max - evictions.length));
   }
   // One item must not be chosen twice, so evictions for exceeded grants wait for the next call.
-  return evictions.length > 0 || !state.accounts.some(hasDebt) ? evictions : payDebts(state, max);
+  return evictions.length > 0 || !state.accounts.some(hasDebt)
+    ? evictions
+    : evictForGrants(state, max);
 }
 
 const hasDebt = ({ debt }: RoomAccount): boolean => debt > 0;
@@ -118,17 +126,17 @@ const hasDebt = ({ debt }: RoomAccount): boolean => debt > 0;
 function overflowOf(state: ShardState, namespace: Namespace, max: number): readonly Eviction[] {
   const { budget } = namespace;
   // While items are pending after a split or merge, the hottest ones arrive first.
-  if (!budget.isCommon && state.waitingItems !== undefined) return noEvictions;
+  if (!budget.isShared && state.waitingItems !== undefined) return noEvictions;
   const { bytes, items } = budget.surplus(namespace.config.maxItems > 0);
-  const lack = { bytes, items };
+  const shortfall = { bytes, items };
   // The last item may exceed the node's part, and a write that waits may be about to replace it.
-  const keepsOne = budget.isCommon && budget.shortBy === 0;
+  const keepsOne = budget.isShared && budget.shortBy === 0;
   const maximum = keepsOne ? Math.min(max, budget.held.items - 1) : max;
   const choice: Choice = { evictions: [], items: [] };
-  const victims = new Victims({ state, namespace }, lack, noItems, maximum, choice);
+  const victims = new Victims({ state, namespace }, shortfall, noItems, maximum, choice);
   victims.takeColdest(0 as ShardTime);
-  budget.shortBy = Math.max(0, budget.shortBy - (bytes - lack.bytes));
+  budget.shortBy = Math.max(0, budget.shortBy - (bytes - shortfall.bytes));
   const hasClean = state.dirty.sizeOf(namespace.id).items < namespace.heldItems();
-  budget.isBehind ||= victims.areCutShort && (victims.hasMetStrays || hasClean);
+  budget.isBehind ||= victims.areTruncated && (victims.hasSkippedNonPrimary || hasClean);
   return choice.evictions;
 }

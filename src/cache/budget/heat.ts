@@ -8,9 +8,9 @@ const sampleSize = 1024;
 const hotMs = 30_000;
 
 /** The working set estimate of one namespace in one replica. */
-export type Heated = { hotBytes: number };
+export type WorkingSet = { hotBytes: number };
 
-type Entry = { readonly owner: Heated; readonly bytes: number; readAt: number };
+type Entry = { readonly owner: WorkingSet; readonly bytes: number; readAt: number };
 
 export class Heat {
   readonly #entries = new Map<number, Entry>();
@@ -27,12 +27,12 @@ export class Heat {
     this.#scale = 2 ** 31 / this.#quantum;
   }
 
-  read(owner: Heated, hash: number, bytes: number): void {
+  read(owner: WorkingSet, hash: number, bytes: number): void {
     if (this.#isSampled(hash, bytes)) this.#enter(owner, hash, bytes, this.#now);
   }
 
   /** Records a change in an item's footprint. 0 means that the item is absent. */
-  resized(owner: Heated, hash: number, before: number, after: number): void {
+  resized(owner: WorkingSet, hash: number, before: number, after: number): void {
     if (owner.hotBytes === 0 || !this.#isSampled(hash, before)) return;
     const entry = this.#entries.get(hash | 0);
     if (entry?.owner !== owner) return;
@@ -56,7 +56,7 @@ export class Heat {
   }
 
   /** Advances time by `ms`. */
-  pass(ms: number): void {
+  advance(ms: number): void {
     this.#now += ms;
     for (const [hash, entry] of this.#entries) {
       if (!this.isRecent(entry.readAt)) this.#remove(hash, entry);
@@ -67,7 +67,7 @@ export class Heat {
     return Math.imul(hash, 0x9e3779b1) >>> 1 < bytes * this.#scale;
   }
 
-  #enter(owner: Heated, hash: number, size: number, readAt: number): void {
+  #enter(owner: WorkingSet, hash: number, size: number, readAt: number): void {
     const bytes = Math.max(size, this.#quantum);
     const entry = this.#entries.get(hash | 0);
     if (entry?.owner === owner && entry.bytes === bytes) {

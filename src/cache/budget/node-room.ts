@@ -13,14 +13,14 @@ import type { Budget } from "./shared-budget.js";
 import { type Choice, Victims } from "./victims.js";
 
 /** The fraction of a node's memory by which writes that help drain it may exceed their grant. */
-const marginPart = 1 / 32;
+const marginFraction = 1 / 32;
 /** The fraction of a node's memory for which one namespace ranking stays valid. */
-const rankedPart = 1 / 256;
+const rankedFraction = 1 / 256;
 /** A hot item of this fraction of the node's memory is not evicted while colder items exist. */
-const hugePart = 1 / 8;
+const hugeFraction = 1 / 8;
 
 /** Namespaces in eviction order, each represented by one of its shards. */
-type Ranking = { readonly payers: readonly Holder[]; readonly evictsFixed: boolean; left: number };
+type Ranking = { readonly donors: readonly Holder[]; readonly evictsFixed: boolean; left: number };
 
 const rankings = new WeakMap<RoomAccount, Ranking>();
 
@@ -47,7 +47,7 @@ export function makeNodeRoom(writer: Holder, demand: Demand, choice: Choice): Sh
   const { bytes } = demand.growth;
   if (bytes <= 0) return undefined;
   for (const account of state.accounts) {
-    const margin = demand.mayExceedLimit ? account.terms.capacity * marginPart : 0;
+    const margin = demand.mayExceedLimit ? account.terms.capacity * marginFraction : 0;
     const isPinned = namespace.mayPinPool && (demand.isPersistent || !namespace.evicts);
     // ⚑ pinned-keeps-out-of-reservations
     if (isPinned && bytes > account.pinnedRoom + margin) return "node-full";
@@ -68,29 +68,29 @@ function fitOn(
   choice: Choice,
 ): Shortage | undefined {
   const { bytes } = demand.growth;
-  const { terms, isSilent } = account;
+  const { terms, isUnresponsive } = account;
   // Smaller writes must not use the space being freed for a waiting write.
   const room = account.room - (bytes < account.wanted ? account.wanted : 0);
-  const lack = bytes - Math.max(0, room) - freedOn(account, writer.state, choice);
+  const shortfall = bytes - Math.max(0, room) - freedOn(account, writer.state, choice);
   // ⚑ write-needs-room
-  if (lack <= 0) return undefined;
+  if (shortfall <= 0) return undefined;
   const evicts = bytes >= terms.evictsFrom;
-  if (evicts) account.evicted += lack;
-  if (evicts && (isSilent || !terms.defersToPeer)) {
+  if (evicts) account.evicted += shortfall;
+  if (evicts && (isUnresponsive || !terms.defersToPeer)) {
     const { replaced, now } = demand;
-    const need = { account, bytes: lack, max: limits.evictionsPerWriteMax, replaced, now };
+    const need = { account, bytes: shortfall, max: limits.evictionsPerWriteMax, replaced, now };
     const { left, isCutShort } = take(writer, need, choice);
     // The skipped items will be gone by the next selection, which covers this shortfall.
-    const isNearly = isCutShort && left - account.room <= terms.capacity * rankedPart;
+    const isNearly = isCutShort && left - account.room <= terms.capacity * rankedFraction;
     if (left <= 0 || isNearly) return undefined;
   }
   // ⚑ nobody-waits-for-silence
-  if (isSilent) return undefined;
+  if (isUnresponsive) return undefined;
   return evicts && bytes > terms.largestWrite ? "node-full" : "node-later";
 }
 
 /** Returns up to `max` evictions that bring a shard back within its nodes' grants. */
-export function payDebts(state: ShardState, max: number): readonly Eviction[] {
+export function evictForGrants(state: ShardState, max: number): readonly Eviction[] {
   const choice: Choice = { evictions: [], items: [] };
   for (const account of state.accounts) {
     if (account.debt === 0) continue;
@@ -129,29 +129,29 @@ function take(
   choice: Choice,
 ): { readonly left: number; readonly isCutShort: boolean } {
   const { account, max } = need;
-  const lack = { bytes: need.bytes, items: 0 };
-  const hugeBytes = account.terms.capacity * hugePart;
+  const shortfall = { bytes: need.bytes, items: 0 };
+  const hugeBytes = account.terms.capacity * hugeFraction;
   for (let round = 0; round < 3; round++) {
     if (round === 2 && account.terms.hasColderPeer) break;
     const ranking = rankingFor(state, account, round > 0);
     // The ranking is recomputed if it was insufficient. Huge hot items are evicted last.
     const sparesFrom = round < 2 ? hugeBytes : Number.POSITIVE_INFINITY;
-    for (const payer of ranking.payers) {
-      if (choice.items.length >= max) return { left: lack.bytes, isCutShort: true };
-      const isOwn = payer.namespace.budget === namespace?.budget;
-      const holder = isOwn ? { state, namespace } : payer;
+    for (const donor of ranking.donors) {
+      if (choice.items.length >= max) return { left: shortfall.bytes, isCutShort: true };
+      const isOwn = donor.namespace.budget === namespace?.budget;
+      const holder = isOwn ? { state, namespace } : donor;
       const scope = { account, sparesFrom };
-      const victims = new Victims(holder, lack, need.replaced, max, choice, scope);
-      const before = lack.bytes;
+      const victims = new Victims(holder, shortfall, need.replaced, max, choice, scope);
+      const before = shortfall.bytes;
       if (isOwn) victims.takeExpired(need.now);
       victims.takeColdest(isOwn ? need.now : (0 as ShardTime));
-      ranking.left -= before - lack.bytes;
-      if (lack.bytes <= 0 || victims.areCutShort) {
-        return { left: lack.bytes, isCutShort: victims.areCutShort };
+      ranking.left -= before - shortfall.bytes;
+      if (shortfall.bytes <= 0 || victims.areTruncated) {
+        return { left: shortfall.bytes, isCutShort: victims.areTruncated };
       }
     }
   }
-  return { left: lack.bytes, isCutShort: false };
+  return { left: shortfall.bytes, isCutShort: false };
 }
 
 function rankingFor(state: ShardState, account: RoomAccount, mustBeNew: boolean): Ranking {
@@ -161,16 +161,16 @@ function rankingFor(state: ShardState, account: RoomAccount, mustBeNew: boolean)
     known !== undefined &&
     known.left > 0 &&
     known.evictsFixed === evictsFixed &&
-    known.payers.every(({ namespace }) => namespace.budget.isCommon && namespace.evicts);
+    known.donors.every(({ namespace }) => namespace.budget.isShared && namespace.evicts);
   if (isValid && !mustBeNew) return known;
   const scored = [...state.memory.budgets.all()].flatMap((budget) => {
     // ⚑ pool-pays-first
-    const mayPay = evictsFixed || budget.weight > 0;
-    return (mayPay ? scoreOf(budget, account, state) : undefined) ?? [];
+    const mayDonate = evictsFixed || budget.weight > 0;
+    return (mayDonate ? scoreOf(budget, account, state) : undefined) ?? [];
   });
   scored.sort((a, b) => Number(b.isFixed) - Number(a.isFixed) || b.score - a.score);
-  const payers = scored.map(({ payer }) => payer);
-  const ranking = { payers, evictsFixed, left: capacity * rankedPart };
+  const donors = scored.map(({ donor }) => donor);
+  const ranking = { donors, evictsFixed, left: capacity * rankedFraction };
   rankings.set(account, ranking);
   return ranking;
 }
@@ -183,14 +183,14 @@ function rankingFor(state: ShardState, account: RoomAccount, mustBeNew: boolean)
 function scoreOf(budget: Budget, account: RoomAccount, { holders, memory }: ShardState) {
   const { members, weight, usedAt, hitAt } = budget;
   const sum = { bytes: 0, hot: 0, share: 1 };
-  let payer: Holder | undefined;
+  let donor: Holder | undefined;
   for (const { owner } of members) {
     const holder = holders[owner];
     if (holder === undefined) continue;
     const member = holder.namespace;
     const isThere = member.host.accounts.includes(account);
-    if (!isThere || !member.order.gives || member.evictableBytes() === 0) continue;
-    payer = holder;
+    if (!isThere || !member.order.suppliesVictims || member.evictableBytes() === 0) continue;
+    donor = holder;
     sum.bytes += member.evictableBytes();
     sum.hot += member.hotBytes;
     sum.share += member.settings.shareBytes;
@@ -201,7 +201,7 @@ function scoreOf(budget: Budget, account: RoomAccount, { holders, memory }: Shar
   const age = isRead ? 0 : memory.budgets.grown - usedAt;
   // ⚑ cold-namespace-pays
   const score = isFixed ? sum.bytes / sum.share : (evictionScore(sum) + age) / weight;
-  return payer && { payer, isFixed, score };
+  return donor && { donor, isFixed, score };
 }
 
 /** Returns a replica's memory usage by eviction class. */

@@ -5,7 +5,7 @@ import type { NodeId, ShardId } from "../../model/ids.js";
 import {
   evictionScore,
   pinnedOf,
-  poolPart,
+  poolFraction,
   type RoomTerms,
   type ShardUsage,
 } from "../../model/memory/room.js";
@@ -21,7 +21,7 @@ const nearlyFullPart = 0.2;
  * The most that one primary, and all together, are granted in advance. Unreachable ones cannot
  * return their grants, which must not make an empty node look full.
  */
-const advancePart = { one: 1 / 3, all: 1 / 2 };
+const advanceFraction = { one: 1 / 3, all: 1 / 2 };
 /** The pool's guaranteed size, regardless of fixed namespaces: at most this fraction of memory. */
 const poolFloor = { part: 1 / 32, bytes: 1024 * 1024 };
 /** Memory moves to an evicting primary from one whose score per slot is this many times higher. */
@@ -108,7 +108,7 @@ export function planRoom(whole: RoomBasis): RoomPlan {
   const used = sum(counted, ({ usage }) => usage.bytes);
   const pool = sum(counted, ({ usage }) => usage.pool.bytes);
   const fixed = sum(counted, ({ usage }) => usage.fixed.bytes);
-  const target = Math.min(capacity, capacity * poolPart + (used - pool) * (1 - poolPart));
+  const target = Math.min(capacity, capacity * poolFraction + (used - pool) * (1 - poolFraction));
   const floor = Math.min(poolFloor.bytes, capacity * poolFloor.part);
   const evictsFixed = pool <= floor && fixed > 0;
   const donors = claimants.map(({ node, isSilent }) => {
@@ -142,7 +142,7 @@ export function planRoom(whole: RoomBasis): RoomPlan {
   const rooms = divide(grantable, demands, basis);
   const reserved = sum(counted, (replica) => replica.reserved);
   const poolPinned = sum(counted, ({ usage }) => usage.poolPinned);
-  const pinnedMax = Math.max(capacity * poolPart - reserved, capacity * poolFloor.part);
+  const pinnedMax = Math.max(capacity * poolFraction - reserved, capacity * poolFloor.part);
   const needed = Math.max(pinnedNeeded, isFull && evictsFixed ? reserved + poolPinned : 0);
   return {
     shares: donors.map((donor, at) => ({
@@ -231,11 +231,11 @@ type Donor = { bytes: number; score: number; readonly slots: number };
 
 function donorOf(node: NodeId, replicas: readonly PlannedReplica[], evictsFixed: boolean): Donor {
   const own = replicas.filter(({ primary }) => primary === node);
-  const paying = own.map(({ usage }) => (evictsFixed ? usage.fixed : usage.pool));
+  const donating = own.map(({ usage }) => (evictsFixed ? usage.fixed : usage.pool));
   return {
-    bytes: sum(paying, ({ bytes }) => bytes),
+    bytes: sum(donating, ({ bytes }) => bytes),
     // ⚑ cold-primary-pays
-    score: sum(paying, evictionScore),
+    score: sum(donating, evictionScore),
     slots: Math.max(
       1,
       sum(own, ({ slots }) => slots),
@@ -274,8 +274,8 @@ function divide(
     left -= bytes;
     return bytes;
   });
-  const each = Math.min(left, capacity * advancePart.all) / claimants.length;
-  const advance = Math.min(each, capacity * advancePart.one);
+  const each = Math.min(left, capacity * advanceFraction.all) / claimants.length;
+  const advance = Math.min(each, capacity * advanceFraction.one);
   // ⚑ room-is-granted-once
   let unclaimed = Math.max(0, free - sum(claimants, ({ held }) => held));
   return claimants.map(({ held }, at) => {

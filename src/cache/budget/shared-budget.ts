@@ -9,10 +9,10 @@ import type { CurveSampler } from "../curve/curve-sampler.js";
 import type { LargeSizes } from "../large-sizes.js";
 
 /** Writes may double an overdraft, up to this fraction of the budget. */
-const headroomPart = 1 / 8;
+const headroomFraction = 1 / 8;
 
 /** The fraction of a node's budget left to other items when one item nearly fills it. */
-const besidePart = 1 / 8;
+const othersFraction = 1 / 8;
 
 export type Amount = { readonly bytes: number; readonly items: number };
 
@@ -40,7 +40,7 @@ type Member = {
 export class Budget {
   readonly namespace: NamespaceId;
   /** Whether the budget may be shared by several shards. */
-  readonly isCommon: boolean;
+  readonly isShared: boolean;
   /** The sum of the shards' shares, capped by the nodes' memory. */
   readonly share = { bytes: 0, items: 0 };
   /** The shards' total usage. */
@@ -49,13 +49,13 @@ export class Budget {
   readonly members = new Set<Member>();
   /** The `max_bytes_pct` of a pooled namespace; 0 for a fixed size. */
   weight = 0;
-  /** {@link CommonBudgets.grown} at its last hit or write. */
+  /** {@link SharedBudgets.grown} at its last hit or write. */
   usedAt = 0;
   /** The time of its last hit; see `Heat.now`. */
   hitAt = Number.NEGATIVE_INFINITY;
   /** An upper bound on the size of its members' items. */
   largestBound = 0;
-  /** Excess caused by shards arriving or leaving; see {@link CommonBudgets.reassign}. */
+  /** Excess caused by shards arriving or leaving; see {@link SharedBudgets.reassign}. */
   overdraft = nothing;
   /**
    * The same amount plus headroom for writes, which would otherwise evict while more shards are
@@ -77,7 +77,7 @@ export class Budget {
 
   constructor(namespace: NamespaceId, isCommon: boolean) {
     this.namespace = namespace;
-    this.isCommon = isCommon;
+    this.isShared = isCommon;
   }
 
   get isUnused(): boolean {
@@ -101,7 +101,7 @@ export class Budget {
     if (this.wanted.bytes > bytesMax) this.wanted = nothing;
     const { wanted } = this;
     // A single item may exceed this node's share of the budget.
-    const itemsRetained = this.isCommon && wanted === nothing ? 1 : 0;
+    const itemsRetained = this.isShared && wanted === nothing ? 1 : 0;
     if (held.items <= itemsRetained) return nothing;
     return {
       bytes: Math.max(held.bytes + wanted.bytes - bytesMax, shortBy),
@@ -121,7 +121,7 @@ export class Budget {
     this.#shrunkFor = unlimited;
     this.#extra = amountOf((measure) => {
       const over = overdraft[measure];
-      const headroom = Math.floor((this.share[measure] + over) * headroomPart);
+      const headroom = Math.floor((this.share[measure] + over) * headroomFraction);
       return over + Math.min(over, headroom, spare[measure]);
     });
   }
@@ -152,9 +152,9 @@ export class Budget {
     // A namespace with the whole pool is limited only by the nodes' memory.
     if (this.weight === 100) return Number.POSITIVE_INFINITY;
     const normal = this.share.bytes + this.#extra.bytes;
-    const beside = Math.floor(normal * besidePart);
+    const beside = Math.floor(normal * othersFraction);
     const from = Math.max(normal - beside, largeItemBytes - 1);
-    if (!this.isCommon || Math.max(itemBytes, this.largestBound) <= from) return normal;
+    if (!this.isShared || Math.max(itemBytes, this.largestBound) <= from) return normal;
     let max = 0;
     this.largestBound = 0;
     for (const { large, config, evicts } of this.members) {
@@ -171,15 +171,15 @@ export class Budget {
   /** A node may keep one item, even if its part of `max_items` is less. */
   get itemsMax(): number {
     const items = this.share.items + this.#extra.items;
-    return this.isCommon ? Math.max(1, items) : items;
+    return this.isShared ? Math.max(1, items) : items;
   }
 }
 
 /** The shared budgets of a node, by namespace. */
-export class CommonBudgets {
+export class SharedBudgets {
   readonly #budgets = new Map<NamespaceId, Budget>();
   /** Budgets that are exceeded or have a write waiting for space. */
-  readonly crowded = new Set<Budget>();
+  readonly overBudget = new Set<Budget>();
 
   #weights: ReadonlyMap<NamespaceId, number> = new Map();
 
@@ -222,7 +222,7 @@ export class CommonBudgets {
     this.#weights = weights;
     for (const budget of this.#budgets.values()) {
       const weight = this.weightOf(budget.namespace);
-      if (weight < budget.weight) this.crowded.add(budget);
+      if (weight < budget.weight) this.overBudget.add(budget);
       budget.weight = weight;
     }
   }
@@ -257,7 +257,7 @@ export class CommonBudgets {
       if (overNow.bytes === over.bytes && overNow.items === over.items) continue;
       // Any excess with another cause still counts as excess.
       budget.overdraw(less(overNow, less(over, overdraft)), spareOf(budget.namespace));
-      this.crowded.add(budget);
+      this.overBudget.add(budget);
       isSet = true;
     }
     return isSet;
@@ -268,15 +268,15 @@ export class CommonBudgets {
     for (const budget of this.#budgets.values()) {
       if (budget.overdraft === nothing) continue;
       budget.overdraw(nothing, nothing);
-      this.crowded.add(budget);
+      this.overBudget.add(budget);
     }
   }
 
   /** Call this when no further eviction is possible or needed. */
   settle(): void {
-    for (const budget of this.crowded) {
+    for (const budget of this.overBudget) {
       budget.endWait();
-      if (!budget.isBehind) this.crowded.delete(budget);
+      if (!budget.isBehind) this.overBudget.delete(budget);
       budget.isBehind = false;
     }
   }
@@ -289,11 +289,11 @@ export class CommonBudgets {
   release(budget: Budget, isLimited: boolean): void {
     if (!budget.isUnused) {
       const { bytes, items } = budget.surplus(isLimited);
-      if (bytes > 0 || items > 0) this.crowded.add(budget);
+      if (bytes > 0 || items > 0) this.overBudget.add(budget);
       return;
     }
     this.#budgets.delete(budget.namespace);
-    this.crowded.delete(budget);
+    this.overBudget.delete(budget);
   }
 }
 

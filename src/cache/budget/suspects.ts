@@ -3,16 +3,16 @@
 
 import type { Namespace } from "../namespace.js";
 import type { NamespaceTable } from "../namespace-table.js";
-import type { CommonBudgets } from "./shared-budget.js";
+import type { SharedBudgets } from "./shared-budget.js";
 
-export class Suspects {
+export class BudgetWatchlist {
   readonly #namespaces: NamespaceTable;
   /** Tracks the shared budgets that may be exceeded, for all shards. */
-  readonly #common: CommonBudgets;
+  readonly #common: SharedBudgets;
   /** Namespaces that have their own budget. */
   #own: Namespace[] = [];
 
-  constructor(namespaces: NamespaceTable, common: CommonBudgets) {
+  constructor(namespaces: NamespaceTable, common: SharedBudgets) {
     this.#namespaces = namespaces;
     this.#common = common;
   }
@@ -20,12 +20,12 @@ export class Suspects {
   /** Marks a namespace that may exceed its budget, or where a write waits for room. */
   add(namespace: Namespace): void {
     const { budget } = namespace;
-    if (budget.isCommon) {
-      if (namespace.isCrowded()) this.#common.crowded.add(budget);
+    if (budget.isShared) {
+      if (namespace.isCrowded()) this.#common.overBudget.add(budget);
       return;
     }
-    if (namespace.isSuspect) return;
-    namespace.isSuspect = true;
+    if (namespace.mayBeOverBudget) return;
+    namespace.mayBeOverBudget = true;
     this.#own.push(namespace);
   }
 
@@ -35,26 +35,28 @@ export class Suspects {
   }
 
   /** Returns the namespaces that are over budget or have a write waiting for space. */
-  crowded(): readonly Namespace[] {
-    const { crowded } = this.#common;
-    if (this.#own.length === 0 && crowded.size === 0) return this.#own;
+  overBudget(): readonly Namespace[] {
+    const { overBudget } = this.#common;
+    if (this.#own.length === 0 && overBudget.size === 0) return this.#own;
     this.#own = this.#own.filter((namespace) => {
       const isCrowded = namespace.droppedAt === 0 && namespace.isCrowded();
       if (!isCrowded) namespace.budget.endWait();
-      namespace.isSuspect = isCrowded && !namespace.budget.isCommon;
-      return namespace.isSuspect;
+      namespace.mayBeOverBudget = isCrowded && !namespace.budget.isShared;
+      return namespace.mayBeOverBudget;
     });
     const suspects = [...this.#own];
-    for (const budget of crowded) {
+    for (const budget of overBudget) {
       const namespace = this.#namespaces.get(budget.namespace);
       if (namespace?.budget === budget && namespace.isCrowded()) suspects.push(namespace);
     }
     return suspects;
   }
 
-  /** Drops a deleted namespace. A backup never calls {@link crowded}, which would do that too. */
+  /**
+   * Drops a deleted namespace. A backup never calls {@link overBudget}, which would do that too.
+   */
   remove(namespace: Namespace): void {
-    if (namespace.isSuspect) this.#own = this.#own.filter((one) => one !== namespace);
+    if (namespace.mayBeOverBudget) this.#own = this.#own.filter((one) => one !== namespace);
   }
 
   clear(): void {

@@ -21,15 +21,15 @@ const deadVisitMax = 256;
  * number of them if the budget is only slightly exceeded; later selections make up the difference.
  */
 const passes = { usual: 64, max: 1024 };
-const slackPart = 1 / 32;
+const slackFraction = 1 / 32;
 
 /** The maximum victims per selection that free nothing on the full node. */
 const unrelatedMax = 16;
 
 /** The amount to evict; 0 or less means nothing. */
-export type Lack = { bytes: number; items: number };
+export type Shortfall = { bytes: number; items: number };
 
-const noLack: Lack = { bytes: 0, items: 0 };
+const noShortfall: Shortfall = { bytes: 0, items: 0 };
 
 /** The victims of one write so far, as records and as items. */
 export type Choice = { readonly evictions: Eviction[]; readonly items: Handle[] };
@@ -43,14 +43,14 @@ export type Scope = {
 
 export class Victims {
   /** Whether a later selection could find more victims. */
-  areCutShort = false;
+  areTruncated = false;
   /**
    * Whether items of replicas that supply no victims were skipped. Unlike dirty items, these
    * decrease over time.
    */
-  hasMetStrays = false;
+  hasSkippedNonPrimary = false;
   readonly #writer: Holder;
-  readonly #lack: Lack;
+  readonly #shortfall: Shortfall;
   readonly #replaced: readonly Handle[];
   readonly #max: number;
   readonly #evictions: Eviction[];
@@ -61,20 +61,20 @@ export class Victims {
   #spared: ReadonlySet<Handle> | undefined = undefined;
   /** Skipped items: dirty items, and items of replicas that supply no victims. */
   #dirty: Handle[] | undefined = undefined;
-  #strays: Handle[] | undefined = undefined;
+  #nonPrimary: Handle[] | undefined = undefined;
   /** Items skipped because they are out of scope. */
   #foreign: Handle[] | undefined = undefined;
   #passes = 0;
-  #excess = noLack;
+  #excess = noShortfall;
   #excessFrom: number;
 
   /**
-   * @param lack the shortfall, which each victim reduces
+   * @param shortfall reduced by each victim
    * @param max the limit on victims in `choice`, including those already there
    */
   constructor(
     writer: Holder,
-    lack: Lack,
+    shortfall: Shortfall,
     replaced: readonly Handle[],
     max: number,
     choice: Choice,
@@ -84,33 +84,35 @@ export class Victims {
     this.#taken = choice.items;
     this.#scope = scope;
     this.#writer = writer;
-    this.#lack = lack;
+    this.#shortfall = shortfall;
     this.#replaced = replaced;
     this.#max = max;
     this.#excessFrom = max;
   }
 
   /** Accepts a remaining shortfall of `excess` once `from` victims have been chosen. */
-  tolerate(excess: Lack, from: number): void {
+  tolerate(excess: Shortfall, from: number): void {
     this.#excess = excess;
     this.#excessFrom = from;
   }
 
   get areEnough(): boolean {
-    const lack = this.#lack;
+    const shortfall = this.#shortfall;
     const left = this.#tolerated();
-    if (lack.bytes > Math.max(0, left.bytes)) return false;
-    return lack.items <= Math.max(0, left.items);
+    if (shortfall.bytes > Math.max(0, left.bytes)) return false;
+    return shortfall.items <= Math.max(0, left.items);
   }
 
   /** Whether the remaining shortfall is small enough to evict later. */
   get areNearlyEnough(): boolean {
     const { budget, evicts } = this.#writer.namespace;
-    const { bytes, items } = this.#lack;
+    const { bytes, items } = this.#shortfall;
     if (!evicts || budget.shortBy > 0) return false;
     const room = this.#scope?.account.terms.capacity;
-    if (room !== undefined) return bytes <= room * slackPart ** 2;
-    return bytes <= budget.share.bytes * slackPart && items <= budget.share.items * slackPart;
+    if (room !== undefined) return bytes <= room * slackFraction ** 2;
+    return (
+      bytes <= budget.share.bytes * slackFraction && items <= budget.share.items * slackFraction
+    );
   }
 
   takeExpired(now: ShardTime): void {
@@ -127,22 +129,22 @@ export class Victims {
   takeColdest(now: ShardTime): void {
     const { state, namespace } = this.#writer;
     if (this.areEnough) return;
-    const { isCommon } = namespace.budget;
-    if (!isCommon || !namespace.evicts) this.#takeOwn(now);
-    const node = isCommon ? state.memory.orderOf(namespace.id) : undefined;
+    const { isShared } = namespace.budget;
+    if (!isShared || !namespace.evicts) this.#takeOwn(now);
+    const node = isShared ? state.memory.orderOf(namespace.id) : undefined;
     if (node === undefined || this.#isDone()) return;
-    const lacksBytes = this.#lack.bytes > 0;
-    if (namespace.evicts) this.#gather(node, false);
+    const lacksBytes = this.#shortfall.bytes > 0;
+    if (namespace.evicts) this.#mergePending(node, false);
     do this.#takeShared(node, now);
-    while (namespace.evicts && !this.#isDone() && this.#gather(node, true));
-    node.bytesBeyond = lacksBytes ? Math.max(0, -this.#lack.bytes) : 0;
+    while (namespace.evicts && !this.#isDone() && this.#mergePending(node, true));
+    node.bytesBeyond = lacksBytes ? Math.max(0, -this.#shortfall.bytes) : 0;
   }
 
   #takeOwn(now: ShardTime): void {
     const writer = this.#writer;
     const { state, namespace } = writer;
     const { order, evicts } = namespace;
-    if (evicts) state.waitingItems?.bringColdest(state, namespace.id, this.#lack);
+    if (evicts) state.waitingItems?.bringColdest(state, namespace.id, this.#shortfall);
     let visited = 0;
     this.#beginVisit();
     order.visitOwn((item) => {
@@ -153,7 +155,7 @@ export class Victims {
     if (this.#isDone() || !evicts || (order.shared === 0 && namespace.waiting === undefined))
       return;
     state.withdrawSome(namespace);
-    this.areCutShort = true;
+    this.areTruncated = true;
   }
 
   #takeShared(node: NodeOrder, now: ShardTime): void {
@@ -164,22 +166,22 @@ export class Victims {
     node.order.visit((item) => {
       const holder = writer.state.successorOf(item);
       // ⚑ only-a-primary-gives-items
-      const gives = holder?.namespace.order.gives;
-      if (holder === undefined || !gives) {
-        this.hasMetStrays = true;
-        this.#strays = this.#pass(item, this.#strays);
-        return !this.areCutShort;
+      const suppliesVictims = holder?.namespace.order.suppliesVictims;
+      if (holder === undefined || !suppliesVictims) {
+        this.hasSkippedNonPrimary = true;
+        this.#nonPrimary = this.#pass(item, this.#nonPrimary);
+        return !this.areTruncated;
       }
       const { state, namespace } = holder;
       if (!this.#isWorthEvicting(holder)) {
         this.#foreign = this.#pass(item, this.#foreign);
-        return !this.areCutShort;
+        return !this.areTruncated;
       }
       const time = state === writer.state ? now : (0 as ShardTime);
       // A shard may have a newer config than the one that writes.
-      const mayLeave = (evicts && namespace.evicts) || this.#isDead(holder, item, time);
-      if (mayLeave) this.#take(holder, item);
-      return !this.#isDone() && (mayLeave || ++visited < deadVisitMax);
+      const isEvictable = (evicts && namespace.evicts) || this.#isDead(holder, item, time);
+      if (isEvictable) this.#take(holder, item);
+      return !this.#isDone() && (isEvictable || ++visited < deadVisitMax);
     });
     this.#skipVisited();
   }
@@ -195,8 +197,8 @@ export class Victims {
   #isWorthEvicting(holder: Holder): boolean {
     if (this.#isInScope(holder)) return true;
     // ⚑ only-full-nodes-evict
-    const isPressed = holder.state.accounts.some(({ terms }) => terms.isFull);
-    return isPressed && this.#unrelated < unrelatedMax;
+    const isUnderPressure = holder.state.accounts.some(({ terms }) => terms.isFull);
+    return isUnderPressure && this.#unrelated < unrelatedMax;
   }
 
   /**
@@ -213,18 +215,18 @@ export class Victims {
    * @param isLast whether the node's order is exhausted, so that those shards must supply all
    * victims
    */
-  #gather(node: NodeOrder, isLast: boolean): boolean {
+  #mergePending(node: NodeOrder, isLast: boolean): boolean {
     const { state, namespace } = this.#writer;
     const { held } = namespace.budget;
-    const { latecomers } = node;
-    if (latecomers.size === 0 && state.waitingItems === undefined) return false;
+    const { unmergedOwners } = node;
+    if (unmergedOwners.size === 0 && state.waitingItems === undefined) return false;
     const need = this.#need(held);
     // A new shard may have no item yet.
-    if (!latecomers.has(namespace.owner))
+    if (!unmergedOwners.has(namespace.owner))
       state.waitingItems?.bringColdest(state, namespace.id, need);
-    let hasCome = false;
-    const each = 1 / latecomers.size;
-    for (const owner of latecomers) {
+    let hasMoved = false;
+    const each = 1 / unmergedOwners.size;
+    for (const owner of unmergedOwners) {
       const holder = state.holders[owner];
       if (holder === undefined) continue;
       if (isLast ? !this.#isInScope(holder) : held.items === 0 || !this.#isWorthEvicting(holder))
@@ -237,24 +239,24 @@ export class Victims {
         owed.items += (need.items * late.heldItems()) / held.items;
       }
       const max = this.#max * (isLast ? each : late.heldItems() / held.items);
-      if (this.#bring(holder, owed, max)) hasCome = true;
+      if (this.#mergeColdest(holder, owed, max)) hasMoved = true;
     }
-    return hasCome;
+    return hasMoved;
   }
 
   /** Estimates how much this selection will evict from a budget with this usage. */
   #need(held: Amount): Amount {
-    const [lack, excess, count] = [this.#lack, this.#excess, this.#excessFrom];
+    const [shortfall, excess, count] = [this.#shortfall, this.#excess, this.#excessFrom];
     const bytesLeft = Math.max(0, excess.bytes - (count * held.bytes) / held.items);
     const itemsLeft = Math.max(0, excess.items - count);
     return {
-      bytes: Math.max(0, lack.bytes - bytesLeft),
-      items: Math.max(0, lack.items - itemsLeft),
+      bytes: Math.max(0, shortfall.bytes - bytesLeft),
+      items: Math.max(0, shortfall.items - itemsLeft),
     };
   }
 
   /** Moves a shard's coldest items into the node's order, up to its share of the evictions. */
-  #bring(holder: Holder, owed: { bytes: number; items: number }, max: number): boolean {
+  #mergeColdest(holder: Holder, owed: { bytes: number; items: number }, max: number): boolean {
     const { state, namespace } = holder;
     const { order } = namespace;
     if (owed.bytes <= 0 && owed.items <= 0) return false;
@@ -262,17 +264,17 @@ export class Victims {
     const coldest: Handle[] = [];
     this.#beginVisit();
     order.visitOwn((item) => {
-      if (!this.#mayLeave(holder, item)) return !this.areCutShort;
+      if (!this.#isEvictable(holder, item)) return !this.areTruncated;
       if (owed.bytes > 0) owed.bytes -= state.items.bytes(item);
       if (owed.items > 0) owed.items--;
       return coldest.push(item) < max && (owed.bytes > 0 || owed.items > 0);
     });
     this.#skipVisited();
-    order.bring(coldest);
+    order.mergeColdest(coldest);
     return coldest.length > 0;
   }
 
-  #mayLeave({ state, namespace }: Holder, item: Handle): boolean {
+  #isEvictable({ state, namespace }: Holder, item: Handle): boolean {
     if (this.#spared?.has(item)) return false;
     const { items, memory } = state;
     const isHuge = this.#scope !== undefined && items.bytes(item) >= this.#scope.sparesFrom;
@@ -291,13 +293,13 @@ export class Victims {
   }
 
   #take(holder: Holder, item: Handle): void {
-    if (!this.#mayLeave(holder, item)) return;
+    if (!this.#isEvictable(holder, item)) return;
     const { state, namespace } = holder;
-    const lack = this.#lack;
+    const shortfall = this.#shortfall;
     const bytes = state.items.bytes(item);
     if (this.#isInScope(holder)) {
-      lack.bytes -= bytes;
-      lack.items--;
+      shortfall.bytes -= bytes;
+      shortfall.items--;
     } else this.#unrelated++;
     this.#taken.push(item);
     const key = state.items.key(item);
@@ -307,18 +309,18 @@ export class Victims {
   #pass(item: Handle, passed: Handle[] = []): Handle[] {
     passed.push(item);
     const max = this.areNearlyEnough ? passes.usual : passes.max;
-    if (++this.#passes >= max) this.areCutShort = true;
+    if (++this.#passes >= max) this.areTruncated = true;
     return passed;
   }
 
   /** Prevents the next selection from revisiting the items that this one skipped. */
   #skipVisited(): void {
     const { memory } = this.#writer.state;
-    for (const item of this.#strays?.reverse() ?? []) memory.orderOfItem(item)?.withdraw(item);
+    for (const item of this.#nonPrimary?.reverse() ?? []) memory.orderOfItem(item)?.withdraw(item);
     for (const item of this.#dirty ?? []) memory.orderOfItem(item)?.spare(item);
     for (const item of this.#foreign ?? []) memory.orderOfItem(item)?.setAside(item);
     this.#foreign = undefined;
-    this.#strays = undefined;
+    this.#nonPrimary = undefined;
     this.#dirty = undefined;
   }
 
@@ -328,10 +330,10 @@ export class Victims {
   }
 
   #isDone(): boolean {
-    return this.areCutShort || this.#taken.length >= this.#max || this.areEnough;
+    return this.areTruncated || this.#taken.length >= this.#max || this.areEnough;
   }
 
-  #tolerated(): Lack {
-    return this.#taken.length >= this.#excessFrom ? this.#excess : noLack;
+  #tolerated(): Shortfall {
+    return this.#taken.length >= this.#excessFrom ? this.#excess : noShortfall;
   }
 }

@@ -158,7 +158,7 @@ export class CurveSampler {
   }
 
   /** Advances time by `ms`. */
-  pass(ms: number): void {
+  advance(ms: number): void {
     // Use hysteresis, so that a size near the threshold does not make the sampling rate oscillate.
     const weight = Math.max(this.pace.weightMin, this.#weightFor(0.75 * this.keysWanted));
     if (weight < this.#weight) this.#resample(weight);

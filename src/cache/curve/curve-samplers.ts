@@ -9,7 +9,7 @@ import type { ItemLayout } from "../item/item-layout.js";
 import { CurveSampler, miniatureKeysMax, type SampledBudget } from "./curve-sampler.js";
 
 /** If samplers are scarce, a namespace using less than this fraction of its budget gets none. */
-const filledPart = 1 / 4;
+const filledFraction = 1 / 4;
 
 export class CurveSamplers implements CurveObserver {
   readonly #items: ItemLayout;
@@ -32,7 +32,7 @@ export class CurveSamplers implements CurveObserver {
     return budget.sampler;
   }
 
-  pass(ms: number): void {
+  advance(ms: number): void {
     this.#isStarted = true;
     const isScarce = this.#samplers.size >= limits.curvesMax;
     for (const sampler of this.#samplers) {
@@ -45,7 +45,7 @@ export class CurveSamplers implements CurveObserver {
     for (const sampler of this.#samplers) {
       sampler.keysWanted = keysOfEach(this.#samplers.size);
       sampler.pace.earn(ms, work);
-      sampler.pass(ms);
+      sampler.advance(ms);
     }
   }
 
@@ -68,5 +68,5 @@ function keysOfEach(samplers: number): number {
 }
 
 function isNearlyEmpty({ held, share }: SampledBudget): boolean {
-  return held.bytes < share.bytes * filledPart;
+  return held.bytes < share.bytes * filledFraction;
 }

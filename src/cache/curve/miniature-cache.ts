@@ -21,7 +21,7 @@ export type Lifetime = {
 };
 
 /** The items checked per write, so that dead items are freed about as fast as in the real cache. */
-const sweptAtOnce = 8;
+const sweptPerWrite = 8;
 
 export class MiniatureCache {
   readonly #keys: ShadowCache<PolicyOrder>;
@@ -95,7 +95,7 @@ export class MiniatureCache {
   /** Checks the next few items, and removes the dead ones. */
   sweep(isDead: (lifetime: Lifetime) => boolean): void {
     const lifetimes = this.#lifetimes;
-    for (let step = 0; step < sweptAtOnce; step++) {
+    for (let step = 0; step < sweptPerWrite; step++) {
       this.#swept = this.#swept + 1 < lifetimes.length ? this.#swept + 1 : none;
       const lifetime = lifetimes[this.#swept];
       if (lifetime !== undefined && isDead(lifetime)) this.forget(this.#keys.keyHash(this.#swept));

@@ -9,7 +9,7 @@ const creditMax = 8 * limits.curveWorkPerSecond;
 /** The credit that a sampler gets after halving its sample, to test whether that suffices. */
 const creditOnTrial = limits.curveWorkPerSecond / 2;
 /** A sample doubles after it has needed less than a third of its share for this long. */
-const calmMs = 20_000;
+const cooldownMs = 20_000;
 
 export class SamplingPace {
   /** To save time, at most one in this many keys is sampled. A power of two. */
@@ -17,7 +17,7 @@ export class SamplingPace {
   isPaused = false;
   #credit = creditMax;
   #spent = 0;
-  #calmForMs = 0;
+  #underusedForMs = 0;
 
   /** Whether more CPU time would allow a larger sample. */
   get needsSamples(): boolean {
@@ -41,13 +41,13 @@ export class SamplingPace {
 
   /** Advances time by `ms`, and adds `work` to the budget. */
   earn(ms: number, work: number): void {
-    const isCalm = !this.isPaused && this.#spent < work / 3;
-    this.#calmForMs = isCalm ? this.#calmForMs + ms : 0;
+    const isUnderused = !this.isPaused && this.#spent < work / 3;
+    this.#underusedForMs = isUnderused ? this.#underusedForMs + ms : 0;
     this.#spent = 0;
     this.#credit = Math.min(creditMax, this.#credit + work);
     if (!this.needsSamples) this.isPaused = false;
-    if (this.#calmForMs < calmMs) return;
-    this.#calmForMs = 0;
+    if (this.#underusedForMs < cooldownMs) return;
+    this.#underusedForMs = 0;
     this.weightMin = Math.max(1, this.weightMin / 2);
   }
 }

@@ -6,7 +6,7 @@
 import { assert } from "../../base/assert.js";
 import type { PolicyOrder } from "./eviction-order.js";
 import type { Handle, ItemAccess } from "./item-access.js";
-import type { LateUses } from "./late-uses.js";
+import type { AccessBuffer } from "./late-uses.js";
 import type { Rule, Visit } from "./rule.js";
 import { RuleTrials } from "./rule-trials.js";
 import { SegmentedOrder } from "./segmented-order.js";
@@ -30,7 +30,7 @@ export class AdaptiveOrder implements PolicyOrder {
   constructor(items: ItemAccess, trials = new RuleTrials()) {
     this.#items = items;
     this.#trials = trials;
-    this.#order = trials.seeAll ? new VotedOrder(items, trials) : this.#governed();
+    this.#order = trials.samplesAllKeys ? new VotedOrder(items, trials) : this.#governed();
   }
 
   get size(): number {
@@ -65,7 +65,7 @@ export class AdaptiveOrder implements PolicyOrder {
     this.#choose();
   }
 
-  hitAll(uses: LateUses): void {
+  hitAll(uses: AccessBuffer): void {
     const order = this.#order;
     if (order instanceof VotedOrder) {
       // Apply hits one at a time, since each may change the shadow caches' votes.
@@ -175,12 +175,12 @@ export class AdaptiveOrder implements PolicyOrder {
     const order = this.#order;
     const isVoted = order instanceof VotedOrder;
     // A switch visits all items, so use hysteresis.
-    const votes = trials.seeAll && this.size <= (isVoted ? votedMax : votedMax / 2);
+    const votes = trials.samplesAllKeys && this.size <= (isVoted ? votedMax : votedMax / 2);
     if (votes !== isVoted) {
       this.#replace(votes);
     } else if (!isVoted && this.#current !== trials.best) {
       this.#current = trials.best;
-      order.govern(this.#rules[this.#current]!);
+      order.setRule(this.#rules[this.#current]!);
     }
   }
 

@@ -2,7 +2,7 @@
 // removes none itself: only applying a replication record does. Hot path: bench:hit-ratio.
 
 import type { Handle } from "./item-access.js";
-import type { LateUses } from "./late-uses.js";
+import type { AccessBuffer } from "./late-uses.js";
 
 /**
  * The order in which items are evicted. Choosing victims changes nothing, so `visit` may be called
@@ -54,7 +54,7 @@ export interface EvictionOrder {
 /** The order of one policy, which may be notified of several uses at once. */
 export interface PolicyOrder extends EvictionOrder {
   /** Does the same as `hit` for each use. */
-  hitAll(uses: LateUses): void;
+  hitAll(uses: AccessBuffer): void;
   /** Moves a just-used item away from the cold end, for policies in which an access does not. */
   spare?(item: Handle): void;
   /** Visits the items that `visit` leaves out, since the policy never evicts them. */

@@ -21,7 +21,7 @@ const requestsPerKey = 10;
  * The number of words halved per request during aging. Meanwhile some keys seem to have had twice
  * as many requests as others, so the table of a small cache is halved at once.
  */
-const wordsAtOnce = 4096;
+const wordsPerRequest = 4096;
 const counterMax = 15;
 const rows = 4;
 const stepSalt = 0x9e3779b9;
@@ -134,7 +134,7 @@ export class FrequencySketch {
    * of them, since higher ones include other keys.
    */
   #raise(first: number): void {
-    if (this.#halved < this.#length) this.#halve(wordsAtOnce);
+    if (this.#halved < this.#length) this.#halve(wordsPerRequest);
     const min = this.#min(first);
     if (min === counterMax) return;
     const isDense = this.#length < this.#keys * wordsPerKey;

@@ -87,8 +87,8 @@ export class HandleList {
     this.#bytes += bytes;
   }
 
-  /** @throws {AssertionError} when links, count or bytes are wrong, or `see` finds a problem */
-  checkInvariants(see: (item: Handle) => void): void {
+  /** @throws {AssertionError} when links, count or bytes are wrong, or `visit` finds a problem */
+  checkInvariants(visit: (item: Handle) => void): void {
     const items = this.#items;
     let size = 0;
     let bytes = 0;
@@ -97,7 +97,7 @@ export class HandleList {
       assert(items.colder(item) === before, "neighbours in an order's list agree");
       assert(size++ < this.#size, "an order's list ends");
       bytes += items.bytes(item);
-      see(item);
+      visit(item);
       before = item;
     }
     assert(this.#hottest === before, "an order's list ends at its hottest");

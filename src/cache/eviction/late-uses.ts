@@ -11,11 +11,11 @@ export const usesMax = 64;
 const neighbours = new Uint32Array(2 * usesMax);
 
 /** A buffer of accessed items and their key hashes, in access order. */
-export class LateUses {
+export class AccessBuffer {
   readonly items = new Uint32Array(usesMax);
   readonly hashes = new Uint32Array(usesMax);
   count = 0;
-  /** The values read by {@link LateUses.fetch}, stored so that the compiler keeps the reads. */
+  /** The values read by {@link AccessBuffer.fetch}, stored so that the compiler keeps the reads. */
   fetched = 0;
 
   get isFull(): boolean {

@@ -8,7 +8,7 @@ import { assert } from "../../base/assert.js";
 import type { PolicyOrder } from "./eviction-order.js";
 import { HandleList } from "./handle-list.js";
 import { type Handle, type ItemAccess, none } from "./item-access.js";
-import type { LateUses } from "./late-uses.js";
+import type { AccessBuffer } from "./late-uses.js";
 import type { Visit } from "./rule.js";
 
 /** The minimum number of evictions before an unchanged age counts as stuck, for small orders. */
@@ -70,7 +70,7 @@ export class LfuOrder implements PolicyOrder {
     this.#add(item, Math.min(frequency + 1, this.#ringMask));
   }
 
-  hitAll(uses: LateUses): void {
+  hitAll(uses: AccessBuffer): void {
     uses.each((item) => this.hit(item));
   }
 

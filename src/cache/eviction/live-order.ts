@@ -6,7 +6,7 @@ import { type EvictionPolicy, isVolatile } from "../../model/namespace-config.js
 import { createOrder } from "./create-order.js";
 import type { EvictionOrder, PolicyOrder } from "./eviction-order.js";
 import { type Handle, type ItemAccess, none } from "./item-access.js";
-import { LateUses } from "./late-uses.js";
+import { AccessBuffer } from "./late-uses.js";
 import type { Visit } from "./rule.js";
 
 /**
@@ -15,7 +15,7 @@ import type { Visit } from "./rule.js";
 const sideBit = 0x80;
 
 /** The number of items migrated per operation during a policy change. */
-const itemsAtOnce = 8;
+const itemsPerBatch = 8;
 
 /** With at least this many items, accesses are applied to the order in batches. */
 const manyItems = 4096;
@@ -72,14 +72,14 @@ export class LiveOrder implements EvictionOrder {
   readonly #items: ItemAccess;
   #side: Side;
   /** Created lazily for the first item, since most shards of most namespaces never have one. */
-  #made: PolicyOrder | undefined = undefined;
+  #instance: PolicyOrder | undefined = undefined;
   /** The previous order, as long as it has items. */
   #old: PolicyOrder | undefined = undefined;
   /**
    * Buffered accesses, applied before any operation that depends on them. Created only when there
    * are many items.
    */
-  #late: LateUses | undefined = undefined;
+  #accesses: AccessBuffer | undefined = undefined;
   #policy: EvictionPolicy;
   /** The target of the current change. Differs from `policy` if that has changed again. */
   #reached: EvictionPolicy;
@@ -92,16 +92,16 @@ export class LiveOrder implements EvictionOrder {
   }
 
   #order(): PolicyOrder {
-    this.#made ??= createOrder(this.#reached, this.#side);
-    return this.#made;
+    this.#instance ??= createOrder(this.#reached, this.#side);
+    return this.#instance;
   }
 
   get size(): number {
-    return (this.#made?.size ?? 0) + (this.#old?.size ?? 0);
+    return (this.#instance?.size ?? 0) + (this.#old?.size ?? 0);
   }
 
   get tableBytes(): number {
-    return (this.#made?.tableBytes ?? 0) + (this.#old?.tableBytes ?? 0);
+    return (this.#instance?.tableBytes ?? 0) + (this.#old?.tableBytes ?? 0);
   }
 
   /** Whether items still have to move. Call {@link LiveOrder.convert} when there is time. */
@@ -136,13 +136,13 @@ export class LiveOrder implements EvictionOrder {
 
   /** Frees its tables if it has no items. They grow with the items, and never shrink otherwise. */
   shrink(): void {
-    if (this.size === 0) this.#made = undefined;
+    if (this.size === 0) this.#instance = undefined;
   }
 
   insert(item: Handle): void {
     this.#settle();
     this.#order().insert(item);
-    if (this.#old !== undefined) this.convert(itemsAtOnce);
+    if (this.#old !== undefined) this.convert(itemsPerBatch);
   }
 
   seed(item: Handle, frequency: number): void {
@@ -166,7 +166,7 @@ export class LiveOrder implements EvictionOrder {
       this.#order().adopt(item, frequency);
     }
     this.#order().hit(item);
-    this.convert(itemsAtOnce);
+    this.convert(itemsPerBatch);
   }
 
   /** See {@link PolicyOrder.spare}. */
@@ -177,11 +177,11 @@ export class LiveOrder implements EvictionOrder {
   remove(item: Handle, evicted: boolean): void {
     this.#settle();
     this.#orderOf(item).remove(item, evicted);
-    if (this.#old !== undefined) this.convert(itemsAtOnce);
+    if (this.#old !== undefined) this.convert(itemsPerBatch);
   }
 
   moved(from: Handle, to: Handle): void {
-    this.#late?.moved(from, to);
+    this.#accesses?.moved(from, to);
     this.#orderOf(to).moved(from, to);
   }
 
@@ -231,7 +231,7 @@ export class LiveOrder implements EvictionOrder {
 
   mostUsed(): readonly number[] {
     this.#settle();
-    return [...(this.#made?.mostUsed() ?? []), ...(this.#old?.mostUsed() ?? [])];
+    return [...(this.#instance?.mostUsed() ?? []), ...(this.#old?.mostUsed() ?? [])];
   }
 
   frequency(item: Handle): number {
@@ -241,25 +241,25 @@ export class LiveOrder implements EvictionOrder {
 
   checkInvariants(): void {
     this.#settle();
-    this.#made?.checkInvariants();
+    this.#instance?.checkInvariants();
     this.#old?.checkInvariants();
     const sized = this.#old === undefined || this.#old.size > 0;
     assert(sized, "an order that is left has items, or is gone");
   }
 
   #use(item: Handle): void {
-    if (this.#late === undefined) {
+    if (this.#accesses === undefined) {
       this.#order().hit(item);
-      if (this.#order().size >= manyItems) this.#late = new LateUses();
+      if (this.#order().size >= manyItems) this.#accesses = new AccessBuffer();
       return;
     }
-    this.#late.note(item, this.#items.keyHash(item));
-    if (this.#late.isFull) this.#settle();
+    this.#accesses.note(item, this.#items.keyHash(item));
+    if (this.#accesses.isFull) this.#settle();
   }
 
   /** Applies the pending accesses to the order. */
   #settle(): void {
-    const late = this.#late;
+    const late = this.#accesses;
     if (late === undefined || late.count === 0) return;
     late.fetch(this.#items);
     this.#order().hitAll(late);
@@ -269,9 +269,9 @@ export class LiveOrder implements EvictionOrder {
   #begin(): void {
     if (this.#policy === this.#reached) return;
     this.#reached = this.#policy;
-    if (this.size > 0) this.#old = this.#made;
+    if (this.size > 0) this.#old = this.#instance;
     this.#side = new Side(this.#items, this.#side.bit ^ sideBit);
-    this.#made = undefined;
+    this.#instance = undefined;
   }
 
   #isOld(item: Handle): boolean {

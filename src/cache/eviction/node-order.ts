@@ -11,7 +11,7 @@ export class NodeOrder {
    * The owners of items that may be evicted, but are not in the order yet, as after a failover.
    * Each item is added when it is due for eviction.
    */
-  readonly latecomers = new Set<number>();
+  readonly unmergedOwners = new Set<number>();
   /** The number of replicas, including dropped ones, with unfreed items of the namespace. */
   users = 0;
   evictions = 0;

@@ -164,7 +164,7 @@ export class RuleTrials {
     for (const shadow of this.#shadows) shadow.forget(hash);
   }
 
-  get seeAll(): boolean {
+  get samplesAllKeys(): boolean {
     // A miniature of a large cache follows a single rule, like the cache that it models.
     return this.#rate === 1 && this.#items * (this.weight - 1) <= sampledKeys * 2;
   }

@@ -30,7 +30,7 @@ export interface Rule {
 }
 
 /** The most additional items that one operation moves, so that no operation takes long. */
-export const movesAtOnce = 8;
+export const movesPerCall = 8;
 
 /** The maximum items skipped per selection. */
-export const passesAtOnce = 1024;
+export const skipsMax = 1024;

@@ -5,7 +5,7 @@
 
 import type { GhostTable } from "./ghost-table.js";
 import { type Handle, none } from "./item-access.js";
-import { passesAtOnce, type Rule, type Visit } from "./rule.js";
+import { type Rule, skipsMax, type Visit } from "./rule.js";
 import {
   main,
   type OrderSegments,
@@ -20,7 +20,7 @@ const smallShare = 0.1;
 /** Ghosts for each item of the cache. */
 const ghostShare = 0.9;
 /** The number of accesses that promote an item from the small queue to the main queue. */
-const usesToStay = 2;
+const usesToPromote = 2;
 
 /** Evicts items with a single request first, then unused ones of the main queue. */
 export class S3FifoRule implements Rule {
@@ -58,7 +58,7 @@ export class S3FifoRule implements Rule {
   }
 
   seeds(frequency: number): SegmentName {
-    return frequency > usesToStay ? main : young;
+    return frequency > usesToPromote ? main : young;
   }
 
   hit(item: Handle): void {
@@ -79,7 +79,7 @@ export class S3FifoRule implements Rule {
     let old = segments.firstOld(retained);
     let passes = 0;
     // With many victims, more items may be passed over.
-    let mayPass = passesAtOnce;
+    let mayPass = skipsMax;
     while (fresh !== none || old !== none) {
       let item: Handle;
       let stays: boolean;
@@ -87,7 +87,7 @@ export class S3FifoRule implements Rule {
         item = fresh;
         fresh = items.hotter(item);
         smallBytes -= items.bytes(item);
-        stays = segments.uses(item) >= usesToStay;
+        stays = segments.uses(item) >= usesToPromote;
       } else {
         item = old;
         old = segments.nextOld(item, retained);
@@ -114,14 +114,14 @@ export class S3FifoRule implements Rule {
   evicting(victim: Handle): void {
     const segments = this.#segments;
     const small = this.#smallBytes();
-    for (let moves = 0; moves < passesAtOnce; moves++) {
+    for (let moves = 0; moves < skipsMax; moves++) {
       const fresh = segments.young.coldest;
       const old = segments.firstOld(retained);
       if (
         fresh !== none &&
         (segments.young.bytes + segments.items.bytes(fresh) > small || old === none)
       ) {
-        if (fresh === victim || segments.uses(fresh) < usesToStay) return;
+        if (fresh === victim || segments.uses(fresh) < usesToPromote) return;
         segments.move(fresh, main, 0);
       } else {
         if (old === victim || old === none || segments.uses(old) === 0) return;

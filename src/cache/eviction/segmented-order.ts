@@ -5,7 +5,7 @@ import type { PolicyOrder } from "./eviction-order.js";
 import { FrequencySketch } from "./frequency-sketch.js";
 import { GhostTable } from "./ghost-table.js";
 import { type Handle, type ItemAccess, none } from "./item-access.js";
-import type { LateUses } from "./late-uses.js";
+import type { AccessBuffer } from "./late-uses.js";
 import { RecentUses } from "./recent-uses.js";
 import type { Rule, Visit } from "./rule.js";
 import { main, OrderSegments, young } from "./segments.js";
@@ -55,7 +55,7 @@ export class SegmentedOrder implements PolicyOrder {
   }
 
   /** Replaces the rule. */
-  govern(rule: Rule): void {
+  setRule(rule: Rule): void {
     rule.takeOver?.(this.rule);
     this.rule = rule;
     if (!this.#isLarge) return;
@@ -99,7 +99,7 @@ export class SegmentedOrder implements PolicyOrder {
     this.rule.hit(item);
   }
 
-  hitAll({ items, hashes, count }: LateUses): void {
+  hitAll({ items, hashes, count }: AccessBuffer): void {
     if (this.#hasSketch()) this.context.sketch.addAll(hashes, count);
     for (let i = 0; i < count; i++) {
       this.rule.requested?.(true);

@@ -63,7 +63,7 @@ export class ShardOrder {
     return this.#shares;
   }
 
-  get gives(): boolean {
+  get suppliesVictims(): boolean {
     return this.#isEvictableByOthers;
   }
 
@@ -86,10 +86,10 @@ export class ShardOrder {
     this.#follow();
   }
 
-  setRole(shares: boolean, gives: boolean): void {
+  setRole(shares: boolean, suppliesVictims: boolean): void {
     if (shares !== this.#shares) this.#choosesVictims = false;
     this.#shares = shares && !this.#isRetired;
-    this.#isEvictableByOthers = gives && !this.#isRetired;
+    this.#isEvictableByOthers = suppliesVictims && !this.#isRetired;
     this.#follow();
   }
 
@@ -136,7 +136,7 @@ export class ShardOrder {
   }
 
   /** Passes an item to the namespace of a new shard. In the node's order it keeps its place. */
-  hand(item: Handle, to: ShardOrder): void {
+  transfer(item: Handle, to: ShardOrder): void {
     if (to.#shares && this.#items.isShared(item)) {
       this.shared--;
       to.shared++;
@@ -156,7 +156,7 @@ export class ShardOrder {
   }
 
   /** Moves items of its own order, coldest first, to the cold end of the node's. */
-  bring(items: readonly Handle[]): void {
+  mergeColdest(items: readonly Handle[]): void {
     for (let at = items.length - 1; at >= 0; at--) {
       const item = items[at]!;
       const frequency = this.#take(item);
@@ -165,7 +165,7 @@ export class ShardOrder {
     // Other shards have covered the amount that this shard could not evict.
     const { owed } = this;
     Object.assign(owed, { bytes: Math.min(0, owed.bytes), items: Math.min(0, owed.items) });
-    if (this.#own.size === 0) this.node.latecomers.delete(this.#owner);
+    if (this.#own.size === 0) this.node.unmergedOwners.delete(this.#owner);
   }
 
   /** Moves an unevictable item away from the cold end. */
@@ -250,7 +250,7 @@ export class ShardOrder {
     assert(shared.length === this.shared, "an item knows which order it is in");
     const isLate = this.#isEvictableByOthers && this.#own.size > 0;
     assert(
-      !isLate || this.node.latecomers.has(this.#owner),
+      !isLate || this.node.unmergedOwners.has(this.#owner),
       "the node's order knows who has more items",
     );
     // Every shard would walk over the items of all others.
@@ -271,8 +271,8 @@ export class ShardOrder {
     if (this.#isRetired) return;
     this.#own.switchTo(this.#ownPolicy());
     if (this.#shares || this.#isEvictableByOthers) this.#node?.follow(this.#version, this.#policy);
-    if (this.#isEvictableByOthers && this.#own.size > 0) this.node.latecomers.add(this.#owner);
-    else this.#node?.latecomers.delete(this.#owner);
+    if (this.#isEvictableByOthers && this.#own.size > 0) this.node.unmergedOwners.add(this.#owner);
+    else this.#node?.unmergedOwners.delete(this.#owner);
   }
 
   #orderOf(item: Handle): LiveOrder {
@@ -293,7 +293,7 @@ export class ShardOrder {
   }
 
   #enterOwn(): LiveOrder {
-    if (this.#isEvictableByOthers) this.node.latecomers.add(this.#owner);
+    if (this.#isEvictableByOthers) this.node.unmergedOwners.add(this.#owner);
     return this.#own;
   }
 

@@ -6,7 +6,7 @@
 import { mix32 } from "../../base/hash.js";
 import type { FrequencySketch } from "./frequency-sketch.js";
 import { type Handle, none } from "./item-access.js";
-import { movesAtOnce, type Rule, type Visit } from "./rule.js";
+import { movesPerCall, type Rule, type Visit } from "./rule.js";
 import { main, type OrderSegments, retained, young } from "./segments.js";
 
 /** The window's share of the cache unless it adapts. */
@@ -21,7 +21,7 @@ export const probationShare = 0.2 * (1 - windowShare);
  * frequent than the victim. An attacker could otherwise raise the count of a cold item by keys that
  * share its counters, and this item would block the cache forever.
  */
-const oftenEnough = 6;
+const randomAdmitMin = 6;
 const chance = 127;
 
 /** The window's share of the cache, which may adapt to the requests. */
@@ -85,7 +85,7 @@ export class TinyLfuRule implements Rule {
   insert(item: Handle): void {
     const segments = this.#segments;
     // While nothing has to be evicted, there is room outside the window.
-    for (let moves = 0; moves < movesAtOnce; moves++) {
+    for (let moves = 0; moves < movesPerCall; moves++) {
       if (segments.young.bytes <= this.#windowBytes() + 2 * segments.items.bytes(item)) break;
       segments.move(segments.young.coldest, main, 0);
     }
@@ -147,7 +147,7 @@ export class TinyLfuRule implements Rule {
     const segments = this.#segments;
     const { items } = segments;
     let room = items.bytes(victim);
-    for (let moves = 0; moves < movesAtOnce && room > 0; moves++) {
+    for (let moves = 0; moves < movesPerCall && room > 0; moves++) {
       const fresh = segments.young.coldest;
       if (fresh === none || segments.young.bytes + items.bytes(fresh) <= this.#windowBytes())
         return;
@@ -161,7 +161,7 @@ export class TinyLfuRule implements Rule {
   #resizeWindow(): void {
     const segments = this.#segments;
     const grows = this.#toMove > 0;
-    for (let moves = 0; moves < movesAtOnce; moves++) {
+    for (let moves = 0; moves < movesPerCall; moves++) {
       const item = grows ? segments.firstOld(main) : segments.young.coldest;
       const bytes = item === none ? Number.POSITIVE_INFINITY : segments.items.bytes(item);
       if (bytes > Math.abs(this.#toMove)) {
@@ -178,7 +178,7 @@ export class TinyLfuRule implements Rule {
   #demote(): void {
     const segments = this.#segments;
     const max = (1 - probationShare - this.#window.share) * segments.bytes;
-    for (let moves = 0; moves < movesAtOnce && segments.kept.bytes > max; moves++) {
+    for (let moves = 0; moves < movesPerCall && segments.kept.bytes > max; moves++) {
       segments.move(segments.kept.coldest, main, 0);
     }
   }
@@ -192,6 +192,6 @@ export class TinyLfuRule implements Rule {
     const hash = items.keyHash(fresh);
     const often = this.#sketch.estimate(hash);
     if (often >= this.#sketch.estimate(items.keyHash(old)) + this.#lead) return true;
-    return often >= oftenEnough && (mix32(hash ^ this.#evictions) & chance) === 0;
+    return often >= randomAdmitMin && (mix32(hash ^ this.#evictions) & chance) === 0;
   }
 }

@@ -5,7 +5,7 @@ import { assert } from "../../base/assert.js";
 import type { PolicyOrder } from "./eviction-order.js";
 import { HandleList } from "./handle-list.js";
 import type { Handle, ItemAccess } from "./item-access.js";
-import type { LateUses } from "./late-uses.js";
+import type { AccessBuffer } from "./late-uses.js";
 import type { Visit } from "./rule.js";
 
 /** The mark of an item without a TTL. The order of the others uses only lower ones. */
@@ -55,7 +55,7 @@ export class VolatileOrder implements PolicyOrder {
     else this.#expiring.hit(item);
   }
 
-  hitAll(uses: LateUses): void {
+  hitAll(uses: AccessBuffer): void {
     uses.each((item) => this.hit(item));
   }
 

@@ -5,7 +5,7 @@ import { assert } from "../../base/assert.js";
 import type { EvictionOrder } from "./eviction-order.js";
 import { HandleList } from "./handle-list.js";
 import { type Handle, type ItemAccess, none } from "./item-access.js";
-import { passesAtOnce, type Visit } from "./rule.js";
+import { skipsMax, type Visit } from "./rule.js";
 import { departuresRetained, type RuleTrials, voterSets } from "./rule-trials.js";
 
 /** A mark has 5 bits for the set of voters, and 2 bits for uses since the item was placed. */
@@ -198,7 +198,7 @@ export class VotedOrder implements EvictionOrder {
     this.#trials.visitHeaviest((hash) => {
       const item = this.#byHash.get(hash);
       if (item !== undefined && this.#trials.includesHeaviest(this.#votersOf(item))) next = item;
-      return next === none && ++passes < passesAtOnce;
+      return next === none && ++passes < skipsMax;
     });
     return next;
   }

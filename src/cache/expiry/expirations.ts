@@ -24,11 +24,11 @@ export class Expirations {
   #pending: { readonly sequence: Sequence; readonly time: ShardTime }[] = [];
 
   /** Whether a TIME record has expired items that end at this time. */
-  killed(endsAt: ShardTime): boolean {
+  hasExpired(endsAt: ShardTime): boolean {
     return endsAt !== 0 && endsAt <= this.through;
   }
 
-  pass(sequence: Sequence, time: ShardTime): void {
+  advance(sequence: Sequence, time: ShardTime): void {
     if (time <= this.through) return;
     this.through = time;
     this.passedAt = sequence;

@@ -68,13 +68,13 @@ export class InvalidationStamps implements NamespaceStamps {
     this.all = sequence;
     this.expiring = alive;
     this.beforeGaps = alive;
-    this.#kills(sequence);
+    this.#invalidates(sequence);
   }
 
   applyGap(sequence: Sequence, isVolatile: boolean): void {
     if (isVolatile) {
       this.expiring = sequence;
-      this.#kills(sequence);
+      this.#invalidates(sequence);
       return;
     }
     const { lastFlush } = this;
@@ -95,7 +95,7 @@ export class InvalidationStamps implements NamespaceStamps {
 
   invalidateTag(tag: string, sequence: Sequence, now: ShardTime): void {
     this.#tags.invalidate(this.#owner, tag, sequence, now);
-    this.#kills(sequence);
+    this.#invalidates(sequence);
   }
 
   /** Discards a tag, and treats every tagged item that it may have invalidated as dead. */
@@ -104,7 +104,7 @@ export class InvalidationStamps implements NamespaceStamps {
     if (floor <= this.floor) return;
     this.floor = floor;
     this.floorRaisedAt = sequence;
-    this.#kills(sequence);
+    this.#invalidates(sequence);
   }
 
   /** Records that a tag invalidation was discarded after all its items were freed. */
@@ -121,7 +121,7 @@ export class InvalidationStamps implements NamespaceStamps {
     this.floor = from.floor;
     this.floorRaisedAt = from.floorRaisedAt;
     this.forgotten = from.forgotten;
-    this.#kills(from.newest);
+    this.#invalidates(from.newest);
   }
 
   /** Records were undone, and others may replace them, so all items must be checked again. */
@@ -134,31 +134,37 @@ export class InvalidationStamps implements NamespaceStamps {
    * The earliest known record that invalidated the item, or 0 while it is alive. A tagged item
    * remembers the last invalidation that it survived, so the common case is a single comparison.
    */
-  killOf(items: ItemLayout, item: Handle): Sequence {
+  invalidatedBy(items: ItemLayout, item: Handle): Sequence {
     const stamp = items.stamp(item);
     if (stamp >= this.newest) return alive;
     // ⚑ gap-kills-expiring
     if (stamp < this.expiring && items.expiresAt(item) !== 0) return this.expiring;
-    if (!items.isTagged(item)) return stamp < this.all ? this.#killOfAll(stamp) : alive;
-    return items.survived(item) >= this.#survivor ? alive : this.#killOfTagged(items, item);
+    if (!items.isTagged(item)) return stamp < this.all ? this.#invalidatedByFlush(stamp) : alive;
+    return items.survived(item) >= this.#survivor ? alive : this.#invalidatedByTag(items, item);
   }
 
-  #kills(sequence: Sequence): void {
+  #invalidates(sequence: Sequence): void {
     this.newest = sequence;
     if (sequence > this.#survivor) this.#survivor = sequence;
   }
 
-  #killOfAll(stamp: Sequence): Sequence {
+  #invalidatedByFlush(stamp: Sequence): Sequence {
     return stamp < this.#allBefore ? this.#allBefore : this.all;
   }
 
-  #killOfTagged(items: ItemLayout, item: Handle): Sequence {
+  #invalidatedByTag(items: ItemLayout, item: Handle): Sequence {
     const stamp = items.stamp(item);
     const count = items.locateTags(item);
-    let kill = this.#tags.killOf(this.#owner, stamp, items.source, items.start, count);
-    if (stamp < this.all) kill = Math.min(kill, this.#killOfAll(stamp));
-    if (stamp < this.floor) kill = Math.min(kill, this.floorRaisedAt);
-    if (kill !== Number.POSITIVE_INFINITY) return kill as Sequence;
+    let invalidation = this.#tags.invalidatedBy(
+      this.#owner,
+      stamp,
+      items.source,
+      items.start,
+      count,
+    );
+    if (stamp < this.all) invalidation = Math.min(invalidation, this.#invalidatedByFlush(stamp));
+    if (stamp < this.floor) invalidation = Math.min(invalidation, this.floorRaisedAt);
+    if (invalidation !== Number.POSITIVE_INFINITY) return invalidation as Sequence;
     items.setSurvived(item, this.#survivor);
     return alive;
   }

@@ -5,17 +5,17 @@ import type { Sequence } from "../../model/ids.js";
 import { walkEnd } from "../../model/shard-store.js";
 import type { Handle } from "../eviction/item-access.js";
 import type { Namespace } from "../namespace.js";
-import { itemsAt, newestKill } from "../shard-queries.js";
+import { itemsAt, lastInvalidation } from "../shard-queries.js";
 import type { ShardState } from "../shard-state.js";
 
 /** The limit on pending invalidations. Beyond it, only the latest is kept. */
-const killsMax = 64;
+const pendingMax = 64;
 
 /** Index slots to check for each expired item that one call may free. */
 const slotsPerItem = 16;
 
 /** Items checked in one step while a namespace exceeds its share. */
-const reliefStep = 256;
+const budgetSweepItems = 256;
 
 /**
  * Finds expired items through the index, and invalidated items by a scan after each invalidation.
@@ -30,8 +30,8 @@ export class Sweeper {
   /** The cursor of the current pass; undefined between passes. */
   #cursor: number | undefined = undefined;
   /** Records that may have invalidated items, and that no pass has covered yet, ascending. */
-  #kills: Sequence[] = [];
-  #lastKill = 0 as Sequence;
+  #invalidations: Sequence[] = [];
+  #lastInvalidation = 0 as Sequence;
   /** The large items that the current pass checks first, since they free the most. */
   #large: Iterator<number> | undefined = undefined;
   readonly #range: Handle[] = [];
@@ -47,16 +47,16 @@ export class Sweeper {
 
   /** All items invalidated at or below this sequence have been freed. */
   get clearedTo(): Sequence {
-    const isIdle = this.#cursor === undefined && this.#kills.length === 0;
+    const isIdle = this.#cursor === undefined && this.#invalidations.length === 0;
     // ⚑ freed-by-a-whole-pass
     return isIdle ? this.#acked : this.#clearedTo;
   }
 
   /** Call this after applying a record that may have invalidated items. */
   note(sequence: Sequence): void {
-    this.#lastKill = sequence;
+    this.#lastInvalidation = sequence;
     this.#state.sweptTo = Math.min(this.#state.sweptTo, sequence - 1);
-    if (this.#kills.length < killsMax) this.#kills.push(sequence);
+    if (this.#invalidations.length < pendingMax) this.#invalidations.push(sequence);
   }
 
   /**
@@ -70,20 +70,20 @@ export class Sweeper {
       this.#state.tags.acknowledge(acked);
     }
     if (max <= 0 || this.#isPaused()) return 0;
-    return this.#sweepPages(max) + this.#sweepExpired(max) + this.#sweepKilled(max);
+    return this.#sweepPages(max) + this.#sweepExpired(max) + this.#sweepInvalidated(max);
   }
 
   /** Frees some dead items, because a namespace exceeds its share. */
-  relieve(): void {
+  sweepForBudget(): void {
     if (this.#isPaused()) return;
-    this.#sweepPages(reliefStep);
-    this.#sweepExpired(reliefStep);
-    this.#sweepKilled(reliefStep);
+    this.#sweepPages(budgetSweepItems);
+    this.#sweepExpired(budgetSweepItems);
+    this.#sweepInvalidated(budgetSweepItems);
   }
 
   /** Checks about `max` more items for dead ones, because memory for tags is short. */
   expedite(max: number): void {
-    if (!this.#isPaused()) this.#sweepKilled(max);
+    if (!this.#isPaused()) this.#sweepInvalidated(max);
   }
 
   /** A deferred write may extend the TTL of an item that seems to have expired. */
@@ -98,9 +98,9 @@ export class Sweeper {
     this.#acked = 0 as Sequence;
     this.#clearedTo = 0 as Sequence;
     this.#cursor = undefined;
-    this.#kills = [];
+    this.#invalidations = [];
     this.#large = undefined;
-    this.note(newestKill(this.#state));
+    this.note(lastInvalidation(this.#state));
     this.#state.sweptTo = 0;
   }
 
@@ -117,26 +117,31 @@ export class Sweeper {
     return index.visitDue(expirations.freeable, limits, this.#expire);
   }
 
-  #sweepKilled(max: number): number {
+  #sweepInvalidated(max: number): number {
     const range = this.#range;
     let freed = 0;
-    let looked = 0;
-    while (looked < max) {
+    let scanned = 0;
+    while (scanned < max) {
       const from = this.#begin();
       if (from === undefined) break;
       const large = this.#large?.next().value;
       if (large === undefined) {
         this.#large = undefined;
-        this.#cursor = this.#state.range(from, range, max - looked);
-        looked += range.length;
+        this.#cursor = this.#state.range(from, range, max - scanned);
+        scanned += range.length;
       } else {
         itemsAt(this.#state, large, range);
-        looked++;
+        scanned++;
       }
       for (const item of range) {
         const namespace = this.#state.ownerOf(item);
-        const kill = namespace.killOf(item);
-        if (kill === 0 || kill > this.#acked || this.#state.isDirty(namespace, item)) continue;
+        const invalidation = namespace.invalidatedBy(item);
+        if (
+          invalidation === 0 ||
+          invalidation > this.#acked ||
+          this.#state.isDirty(namespace, item)
+        )
+          continue;
         this.#state.take(item, false);
         freed++;
       }
@@ -151,10 +156,11 @@ export class Sweeper {
    */
   #begin(): number | undefined {
     if (this.#cursor !== undefined) return this.#cursor;
-    const [first] = this.#kills;
+    const [first] = this.#invalidations;
     if (first === undefined || first > this.#acked) return undefined;
-    this.#kills = this.#kills.filter((kill) => kill > this.#acked);
-    if (this.#kills.length === 0 && this.#lastKill > this.#acked) this.#kills = [this.#lastKill];
+    this.#invalidations = this.#invalidations.filter((invalidation) => invalidation > this.#acked);
+    if (this.#invalidations.length === 0 && this.#lastInvalidation > this.#acked)
+      this.#invalidations = [this.#lastInvalidation];
     this.#cursor = 0;
     this.#ackedAtBegin = this.#acked;
     this.#large = this.#largeHashes();
@@ -174,7 +180,8 @@ export class Sweeper {
   }
 
   #end(): void {
-    this.#state.sweptTo = this.#kills.length > 0 ? this.#ackedAtBegin : Number.POSITIVE_INFINITY;
+    this.#state.sweptTo =
+      this.#invalidations.length > 0 ? this.#ackedAtBegin : Number.POSITIVE_INFINITY;
     this.#cursor = undefined;
     this.#clearedTo = this.#ackedAtBegin;
     for (const namespace of [...this.#state.namespaces.values()]) this.#forgetWhenEmpty(namespace);

@@ -107,7 +107,7 @@ export class HashIndex {
     const table = this.#table;
     const segment = this.#segmentOf(hash);
     this.#segments.remove(segment, table.tagOf(segment, hash), item);
-    if (--this.#size === 0) this.#giveUpSegments();
+    if (--this.#size === 0) this.#releaseSegments();
     else if (table.sizes[table.row(segment)]! < mergedSize / 2) this.#merge(segment, hash);
   }
 
@@ -181,7 +181,7 @@ export class HashIndex {
     return to;
   }
 
-  #giveUpSegments(): void {
+  #releaseSegments(): void {
     for (let from = 0; from < hashes; ) {
       const segment = this.#segmentOf(from);
       from = this.#endOf(segment, from);

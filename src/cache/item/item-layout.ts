@@ -193,7 +193,7 @@ export class ItemLayout implements SharedItems {
     if (value.length !== oldLength || extras.length > 0 || (word & extrasBit) !== 0) {
       const plain = keyLength + value.length + extras.length;
       const content = this.room.contentOf(keyLength, value.length, extras.length);
-      if (hasHead !== content > plain || !this.room.suits(item, content)) return false;
+      if (hasHead !== content > plain || !this.room.fits(item, content)) return false;
       if (hasHead) setValueLength(bytes, key - headBytes, value.length);
       else words[at + 5] = (word & ~(shortValueMax << valueShift)) | (value.length << valueShift);
     }
@@ -212,7 +212,7 @@ export class ItemLayout implements SharedItems {
     const keyLength = this.length;
     const head = ((this.#word(item, 4) >>> keyShift) & keyMask) === 0 ? headBytes : 0;
     const content = this.room.contentOf(keyLength, length, 0);
-    if (content !== head + keyLength + length || !this.room.suits(item, content)) return false;
+    if (content !== head + keyLength + length || !this.room.fits(item, content)) return false;
     return headerBytes + head + keyLength + peak <= this.#arena.slotBytes(item);
   }
 
@@ -317,7 +317,7 @@ export class ItemLayout implements SharedItems {
   }
 
   /** Fills in a read result for an item, except for its write time. */
-  show(item: Handle, out: ReadResult): void {
+  readInto(item: Handle, out: ReadResult): void {
     this.locate(item);
     const { source } = this;
     const isInSlot = source === this.#bytes[item >>> regionShift];

@@ -38,7 +38,7 @@ export class ItemRoom {
   }
 
   /** Whether contents of this size fit in the slot without wasting much of it. */
-  suits(slot: Handle, content: number): boolean {
+  fits(slot: Handle, content: number): boolean {
     if (content > this.inlineMax) return false;
     const bytes = headerBytes + content;
     const held = this.#arena.slotBytes(slot);
@@ -49,7 +49,7 @@ export class ItemRoom {
    * Reserves memory so that the next write of this size cannot fail, replacing any earlier
    * reservation. Returns false if out of memory.
    */
-  keep(content: number): boolean {
+  reserve(content: number): boolean {
     // Replacing an item of the same size leaves the reservation unchanged.
     const isRetained = content === this.#content && this.#slot !== none;
     if (isRetained && this.#more.isEmpty) return true;
@@ -63,7 +63,7 @@ export class ItemRoom {
   }
 
   /** Adds a reservation for one more item. Returns false if out of memory. */
-  keepMore(content: number): boolean {
+  reserveMore(content: number): boolean {
     const slot = this.#allocateSlot(content);
     if (slot === none) return false;
     const isInline = content <= this.inlineMax;

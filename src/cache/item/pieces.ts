@@ -94,7 +94,7 @@ export class Pieces {
   #each(
     first: Handle,
     { offset, length }: { readonly offset: number; readonly length: number },
-    see: (bytes: Uint8Array, at: number, done: number, length: number) => void,
+    visit: (bytes: Uint8Array, at: number, done: number, length: number) => void,
   ): void {
     let piece = first;
     let start = offset;
@@ -102,7 +102,7 @@ export class Pieces {
     for (let done = 0; done < length; ) {
       const part = Math.min(length - done, this.#pieceBytes - start);
       const at = (piece & slotMask) * 8 + headerBytes + start;
-      see(this.#arena.bytes[piece >>> regionShift]!, at, done, part);
+      visit(this.#arena.bytes[piece >>> regionShift]!, at, done, part);
       done += part;
       start = 0;
       piece = this.word(piece, 1);

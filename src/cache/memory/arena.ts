@@ -53,7 +53,7 @@ export class Arena {
     const bitWords = pageBytes / slotBytesMin / 32;
     const bytesMax = options.bytesMax ?? Number.POSITIVE_INFINITY;
     this.#memory = new HeldMemory(bytesMax, options.allocate ?? allocateBuffer);
-    if (options.isStocked) this.#memory.stockUp(regionPagesMax * pageBytes);
+    if (options.isStocked) this.#memory.preallocate(regionPagesMax * pageBytes);
     this.#regions = new Regions(this.#memory, pageBytes, bitWords);
     this.#pages = new SlotPages(this.#regions, pageBytes, bitWords);
     this.#compactor = new Compactor(this.#regions, this.#pages);

@@ -30,7 +30,7 @@ export class Compactor {
     let done = 0;
     while (done < slotsMax && (this.#isActive() || this.#choose())) {
       const from = this.#pages.firstUsed(
-        this.#regions.isLeaving ? this.#regions.leavingPage(0) : this.#page,
+        this.#regions.isEvacuating ? this.#regions.evacuatingPage(0) : this.#page,
       );
       const to = this.#takeSlot(this.#pages.sizeClassOf(from));
       if (to === none) {
@@ -48,9 +48,9 @@ export class Compactor {
   /** Cancels compaction and makes its slots available again. Returns false if it was idle. */
   stop(): boolean {
     if (!this.#isActive()) return false;
-    if (this.#regions.isLeaving) {
-      this.#eachLeaving((page) => this.#pages.offer(page));
-      this.#regions.stay();
+    if (this.#regions.isEvacuating) {
+      this.#eachEvacuating((page) => this.#pages.offer(page));
+      this.#regions.cancelEvacuation();
     } else {
       this.#pages.offer(this.#page);
     }
@@ -59,7 +59,7 @@ export class Compactor {
 
   /** Returns false if everything selected for compaction is already empty. */
   #isActive(): boolean {
-    return this.#regions.isLeaving || this.#pages.isWithheld(this.#page);
+    return this.#regions.isEvacuating || this.#pages.isWithheld(this.#page);
   }
 
   #choose(): boolean {
@@ -68,22 +68,22 @@ export class Compactor {
       this.#pages.withhold(this.#page);
       return true;
     }
-    if (!this.#regions.leave()) return false;
-    this.#eachLeaving((page) => this.#pages.withhold(page));
+    if (!this.#regions.beginEvacuation()) return false;
+    this.#eachEvacuating((page) => this.#pages.withhold(page));
     return true;
   }
 
-  #eachLeaving(act: (page: number) => void): void {
-    for (let page = this.#regions.leavingPage(0); page !== 0; ) {
+  #eachEvacuating(act: (page: number) => void): void {
+    for (let page = this.#regions.evacuatingPage(0); page !== 0; ) {
       act(page);
-      page = this.#regions.leavingPage((page % regionPagesMax) + 1);
+      page = this.#regions.evacuatingPage((page % regionPagesMax) + 1);
     }
   }
 
   /** A new place for a slot. The slots of a region may need a new page. */
   #takeSlot(sizeClass: number): Handle {
     const slot = this.#pages.take(sizeClass);
-    if (slot !== none || !this.#regions.isLeaving || !this.#pages.open(sizeClass)) return slot;
+    if (slot !== none || !this.#regions.isEvacuating || !this.#pages.open(sizeClass)) return slot;
     return this.#pages.take(sizeClass);
   }
 

@@ -5,15 +5,15 @@
 export type AllocateBuffer = (bytes: number) => ArrayBuffer | undefined;
 
 /** The preallocation limit. More would delay startup, since V8 collects after every GiB or two. */
-const stockBytesMax = 4 * 1024 ** 3;
+const preallocatedBytesMax = 4 * 1024 ** 3;
 
 /** Counts the bytes held and never grows them beyond the limit. */
 export class HeldMemory {
   readonly #bytesMax: number;
   readonly #allocate: AllocateBuffer;
   /** Preallocated, untouched buffers for the largest regions, and their size. */
-  readonly #stock: ArrayBuffer[] = [];
-  #stockedBytes = 0;
+  readonly #preallocated: ArrayBuffer[] = [];
+  #bufferBytes = 0;
   #bytes = 0;
   #aside = 0;
 
@@ -56,30 +56,32 @@ export class HeldMemory {
    * memory. V8 collects the whole heap after every 64 MB of new buffers, and would do so all
    * through a move.
    */
-  stockUp(bytes: number): void {
-    this.#stockedBytes = bytes;
-    const count = Math.floor(Math.min(this.#bytesMax, stockBytesMax) / bytes);
-    while (this.#stock.length < count && this.#restock());
+  preallocate(bytes: number): void {
+    this.#bufferBytes = bytes;
+    const count = Math.floor(Math.min(this.#bytesMax, preallocatedBytesMax) / bytes);
+    while (this.#preallocated.length < count && this.#replenish());
   }
 
   /** A zeroed buffer. Its memory counts once it is used. */
   buffer(bytes: number): ArrayBuffer | undefined {
-    return (bytes === this.#stockedBytes ? this.#stock.pop() : undefined) ?? this.#allocate(bytes);
+    return (
+      (bytes === this.#bufferBytes ? this.#preallocated.pop() : undefined) ?? this.#allocate(bytes)
+    );
   }
 
   /**
    * Frees a buffer's memory soon, which would otherwise wait minutes for a full garbage collection:
    * the transfer makes it young garbage, which the next small collection frees.
    */
-  giveBack(buffer: ArrayBufferLike): void {
+  freeBuffer(buffer: ArrayBufferLike): void {
     // V8 measures its 64 MB from the low-water mark, so allocate the replacement first.
-    if (buffer.byteLength === this.#stockedBytes) this.#restock();
+    if (buffer.byteLength === this.#bufferBytes) this.#replenish();
     if (buffer instanceof ArrayBuffer) structuredClone(buffer, { transfer: [buffer] });
   }
 
-  #restock(): boolean {
-    const buffer = this.#allocate(this.#stockedBytes);
-    if (buffer !== undefined) this.#stock.push(buffer);
+  #replenish(): boolean {
+    const buffer = this.#allocate(this.#bufferBytes);
+    if (buffer !== undefined) this.#preallocated.push(buffer);
     return buffer !== undefined;
   }
 }

@@ -85,10 +85,10 @@ export class PageLists {
   }
 
   /**
-   * @param see called with each listed page, its class and its list
+   * @param visit called with each listed page, its class and its list
    * @throws {AssertionError} when links are wrong
    */
-  checkInvariants(see: (page: number, sizeClass: number, list: number) => void): void {
+  checkInvariants(visit: (page: number, sizeClass: number, list: number) => void): void {
     for (let at = 0; at < this.#heads.length; at++) {
       const sizeClass = Math.floor(at / listCount);
       const list = at % listCount;
@@ -98,7 +98,7 @@ export class PageLists {
       for (let page = this.#heads[at]!; page !== 0; page = this.#after[page]!) {
         assert(this.#before[page] === before, "neighbours in a list of pages agree");
         assert(this.#list[page] === list, "a page knows its list");
-        see(page, sizeClass, list);
+        visit(page, sizeClass, list);
         before = page;
       }
     }

@@ -40,7 +40,7 @@ export class Regions {
   readonly #bitWords: number;
   #used = 0;
   #touched = 0;
-  #leaving = 0;
+  #evacuating = 0;
 
   /** @param bitWords the number of `freeBits` words per page */
   constructor(memory: HeldMemory, pageBytes: number, bitWords: number) {
@@ -55,8 +55,8 @@ export class Regions {
   }
 
   /** Whether a region is being emptied. It provides no pages, and is freed with its last one. */
-  get isLeaving(): boolean {
-    return this.#leaving !== 0;
+  get isEvacuating(): boolean {
+    return this.#evacuating !== 0;
   }
 
   /** Takes a free page. Returns 0 if out of memory. */
@@ -83,7 +83,7 @@ export class Regions {
     region.used--;
     this.#used--;
     if (region.used > 0) return;
-    if (number === this.#leaving) this.#drop(number);
+    if (number === this.#evacuating) this.#drop(number);
     else if (this.#isWasteful()) this.dropEmpty();
   }
 
@@ -99,7 +99,7 @@ export class Regions {
    * contents fit elsewhere. The memory for them is allocated at once: if that failed half-way,
    * moved slots would be moved back and forth forever.
    */
-  leave(): boolean {
+  beginEvacuation(): boolean {
     if (this.#isWasteful()) this.dropEmpty();
     if (!this.#isWasteful()) return false;
     let min = 0;
@@ -113,20 +113,20 @@ export class Regions {
     const freeElsewhere = this.#touched - this.#used - (region.touched - region.used);
     const room = Math.floor(this.#memory.roomBytes / this.#pageBytes);
     if (region.used > freeElsewhere + room) return false;
-    this.#leaving = min;
-    if (!this.#hasPages(region.used) && this.#add(region.used) === 0) this.#leaving = 0;
-    return this.isLeaving;
+    this.#evacuating = min;
+    if (!this.#hasPages(region.used) && this.#add(region.used) === 0) this.#evacuating = 0;
+    return this.isEvacuating;
   }
 
   /** Cancels emptying a region, so that it provides pages again. */
-  stay(): void {
-    this.#leaving = 0;
+  cancelEvacuation(): void {
+    this.#evacuating = 0;
   }
 
   /** The first used page at or after `index` in the region being emptied; 0 means none. */
-  leavingPage(index: number): number {
-    const taken = this.#at(this.#leaving).taken.indexOf(1, index);
-    return taken < 0 ? 0 : this.#leaving * regionPagesMax + taken;
+  evacuatingPage(index: number): number {
+    const taken = this.#at(this.#evacuating).taken.indexOf(1, index);
+    return taken < 0 ? 0 : this.#evacuating * regionPagesMax + taken;
   }
 
   /** @throws {AssertionError} when its counts are wrong */
@@ -166,7 +166,7 @@ export class Regions {
     let bestRank = -1;
     for (let number = 1; number < this.#regions.length; number++) {
       const region = this.#regions[number];
-      if (region === undefined || number === this.#leaving) continue;
+      if (region === undefined || number === this.#evacuating) continue;
       if (region.used === region.pages) continue;
       const rank = region.used + (region.used < region.touched ? regionPagesMax : 0);
       if (rank > bestRank) {
@@ -181,7 +181,7 @@ export class Regions {
   #hasPages(count: number): boolean {
     let free = 0;
     for (const [number, region] of this.#regions.entries()) {
-      if (region !== undefined && number !== this.#leaving) free += region.pages - region.used;
+      if (region !== undefined && number !== this.#evacuating) free += region.pages - region.used;
     }
     return free >= count;
   }
@@ -197,7 +197,7 @@ export class Regions {
     for (let one = this.#regions.length - 1; one > 0; one--) {
       const region = this.#regions[one];
       if (region === undefined) number = one;
-      else if (one !== this.#leaving) others += region.pages;
+      else if (one !== this.#evacuating) others += region.pages;
     }
     if (number === regionCount) return 0;
     const pages = Math.min(Math.max(others, pagesMin), regionPagesMax);
@@ -216,11 +216,11 @@ export class Regions {
     this.#touched -= touched;
     this.#memory.release(touched * this.#pageBytes);
     this.#regions[number] = undefined;
-    this.#memory.giveBack(this.words[number]!.buffer);
+    this.#memory.freeBuffer(this.words[number]!.buffer);
     this.words[number] = new Uint32Array(gone);
     this.bytes[number] = new Uint8Array(gone);
     this.views[number] = new DataView(gone);
     this.freeBits[number] = new Int32Array(gone);
-    if (number === this.#leaving) this.#leaving = 0;
+    if (number === this.#evacuating) this.#evacuating = 0;
   }
 }

@@ -71,7 +71,7 @@ export class TagNames {
   }
 
   /** Increments the reference count of a number that is in use. */
-  useAgain(number: number): void {
+  retain(number: number): void {
     assert(this.#uses[number]! > 0, () => `tag ${number} is in use`);
     this.#uses[number]!++;
   }

@@ -20,11 +20,11 @@ const samplesMax = 1024;
 /**
  * The fraction of stamps discarded at once when over the limit. Finding the oldest is expensive.
  */
-const forgottenPart = 1 / 4;
+const discardedFraction = 1 / 4;
 /** The time between two marks. */
 const markMs = 60_000;
 /** A generation ends when this fraction of the node's tags is new. */
-const generationPart = 1 / 8;
+const generationFraction = 1 / 8;
 
 /** A tag's last invalidation. The number identifies the tag as long as it has this stamp. */
 export type TagStamp = { readonly number: number; readonly stamp: Sequence };
@@ -74,14 +74,14 @@ export class TagStamps {
    * The earliest known record that invalidated an item with this stamp by one of its tags. The tags
    * begin at `start` in `bytes`. Returns Infinity if there is none.
    */
-  killOf(
+  invalidatedBy(
     owner: TagOwner,
     stamp: Sequence,
     bytes: Uint8Array,
     start: number,
     count: number,
   ): number {
-    let kill = Number.POSITIVE_INFINITY;
+    let invalidation = Number.POSITIVE_INFINITY;
     let at = start;
     for (let i = 0; i < count; i++) {
       // Lengths are varints, and a tag has at most 256 characters.
@@ -90,9 +90,10 @@ export class TagStamps {
       const number = this.#names.find(owner, bytes, at, at + length);
       at += length;
       const last = this.at(number);
-      if (last > stamp) kill = Math.min(kill, this.#invalidatingStamp(number, last, stamp));
+      if (last > stamp)
+        invalidation = Math.min(invalidation, this.#invalidatingStamp(number, last, stamp));
     }
-    return kill;
+    return invalidation;
   }
 
   invalidate(owner: TagOwner, tag: string, sequence: Sequence, now: ShardTime): void {
@@ -113,7 +114,7 @@ export class TagStamps {
   drop(owner: TagOwner, tag: string, sequence: Sequence): void {
     const number = this.#names.find(owner, utf8(tag));
     if (this.at(number) === none) return;
-    this.#names.useAgain(number);
+    this.#names.retain(number);
     this.#change(number, sequence, none);
   }
 
@@ -142,7 +143,7 @@ export class TagStamps {
   }
 
   /** Undoes every change after a sequence, which must not be below the acknowledged one. */
-  giveUpAfter(sequence: Sequence): void {
+  rollBackAfter(sequence: Sequence): void {
     assert(sequence >= this.#acked, () => `${this.#acked} is acknowledged, not only ${sequence}`);
     for (;;) {
       const change = this.#changes.at(this.#changes.length - 1);
@@ -164,7 +165,7 @@ export class TagStamps {
   leaving(max: number, nodeMax = Number.POSITIVE_INFINITY): Sequence {
     this.#age(nodeMax);
     if (this.#leaving !== none) return this.#leaving;
-    if (this.#size > Math.min(max, nodeMax)) this.#leaving = this.endOf(forgottenPart);
+    if (this.#size > Math.min(max, nodeMax)) this.#leaving = this.endOf(discardedFraction);
     else if (this.#outdated !== none) this.#leaving = this.#outdated;
     this.#outdated = none;
     return this.#leaving;
@@ -219,7 +220,7 @@ export class TagStamps {
     from.#each((number, stamp) => this.#set(number, stamp));
     for (const change of from.#changes) {
       this.#changes.push(change);
-      this.#names.useAgain(change.number);
+      this.#names.retain(change.number);
     }
     this.#settled = new Map(from.#settled);
     this.#acked = from.#acked;
@@ -299,7 +300,7 @@ export class TagStamps {
     page[number % pageStamps] = stamp;
     if (stamp > this.#newest) this.#newest = stamp;
     if (before === none && stamp !== none) {
-      this.#names.useAgain(number);
+      this.#names.retain(number);
       this.#size++;
     } else if (before !== none && stamp === none) {
       this.#size--;
@@ -315,15 +316,15 @@ export class TagStamps {
     return page;
   }
 
-  /** Visits all stamps, and frees empty pages. `see` may remove the stamp. */
-  #each(see: (number: number, stamp: Sequence) => void): void {
+  /** Visits all stamps, and frees empty pages. `visit` may remove the stamp. */
+  #each(visit: (number: number, stamp: Sequence) => void): void {
     for (const [at, page] of this.#pages.entries()) {
       if (page === undefined) continue;
       let isEmpty = true;
       for (let i = 0; i < pageStamps; i++) {
         const stamp = page[i]! as Sequence;
         if (stamp === none) continue;
-        see(at * pageStamps + i, stamp);
+        visit(at * pageStamps + i, stamp);
         if (page[i] !== none) isEmpty = false;
       }
       if (!isEmpty) continue;
@@ -336,7 +337,7 @@ export class TagStamps {
   #age(nodeMax: number): void {
     const { added } = this.#names;
     const last = this.#generations.at(-1);
-    if (last !== undefined && added - last.added < nodeMax * generationPart) return;
+    if (last !== undefined && added - last.added < nodeMax * generationFraction) return;
     this.#generations.push({ added, stamp: this.#newest });
     while (added - (this.#generations[0]?.added ?? added) >= nodeMax) {
       const stamp = this.#generations.shift()?.stamp ?? none;

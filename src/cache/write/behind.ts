@@ -24,7 +24,7 @@ import { roomFor } from "./room.js";
 import { sumOf } from "./set.js";
 
 /** The fraction of a shard's share that dirty items may fill. Everything else is evictable. */
-const dirtyPart = 1 / 2;
+const dirtyFraction = 1 / 2;
 
 const unread: Evaluation = {
   kind: "answer",
@@ -47,7 +47,7 @@ export function decideBehind(
   // ⚑ base-is-known
   if (!isPlain && !hasBase(decision, target)) return unread;
   if (change.kind === "set" && !decision.holds(change.condition, target)) {
-    return decision.remembered(decision.notMet(target, true));
+    return decision.withOutcomeRecord(decision.notMet(target, true));
   }
   const sum = change.kind === "increment" ? sumOf(decision, target, change) : undefined;
   if (typeof sum === "object") return sum;
@@ -61,7 +61,8 @@ export function decideBehind(
   };
   const item = dirtyContent(record, decision.last);
   const evictions =
-    tooMuchWaits(decision, record) ?? roomFor(decision, [{ key, item, replaced: target.present }]);
+    backlogRefusal(decision, record) ??
+    roomFor(decision, [{ key, item, replaced: target.present }]);
   if ("kind" in evictions) return evictions;
   const records = [...evictions, record];
   return { kind: "apply", records, insync: true, outcome, existed: target.live !== none };
@@ -87,7 +88,7 @@ function hasBase({ state, namespace, now }: Decision, { present, live }: Target)
 }
 
 /** The rejection of a write when too many changes are waiting for the origin. */
-function tooMuchWaits(
+function backlogRefusal(
   { state, namespace }: Decision,
   { key, value, isGone }: DirtyRecord,
 ): RequestRefusal | undefined {
@@ -96,7 +97,7 @@ function tooMuchWaits(
   const items = waiting.items + (before === undefined ? 1 : 0);
   const bytes = waiting.bytes - (before?.bytes ?? 0) + dirtyBytes(key, value, isGone);
   // ⚑ dirty-is-bounded
-  const isTooMuch = items > 1 && bytes > namespace.share.bytes * dirtyPart;
+  const isTooMuch = items > 1 && bytes > namespace.share.bytes * dirtyFraction;
   if (items <= limits.dirtyItemsMax && !isTooMuch) return undefined;
   const text =
     `this shard has ${waiting.items} unflushed items of namespace ` + `${namespace.settings.name}`;
@@ -104,7 +105,7 @@ function tooMuchWaits(
 }
 
 /** The maximum lifetime of a tombstone. It is flushed long before then. */
-const goneMs = limits.ttlMsMax;
+const tombstoneMs = limits.ttlMsMax;
 
 function dirtyBytes(key: Uint8Array, value: Uint8Array, isGone: boolean): number {
   return footprintOf({ key: key.length, value: value.length, tags: [], rare: isGone });
@@ -116,7 +117,7 @@ export function dirtyContent({ value, isGone }: DirtyRecord, stamp: Sequence): I
     ...rareFields.usual,
     value,
     expiresAt: isGone ? neverFresh : (0 as ShardTime),
-    graceMs: isGone ? goneMs : 0,
+    graceMs: isGone ? tombstoneMs : 0,
     insync: true,
     stamp,
   };

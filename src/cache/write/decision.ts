@@ -132,7 +132,7 @@ export class Decision {
    * Logs a no-op outcome if the request may be retried. Otherwise a delayed duplicate could take
    * effect in a later state.
    */
-  remembered(evaluation: Evaluation): Evaluation {
+  withOutcomeRecord(evaluation: Evaluation): Evaluation {
     if (evaluation.kind !== "answer") return evaluation;
     const { outcome, insync } = evaluation;
     const dedupe = this.dedupe(outcome);

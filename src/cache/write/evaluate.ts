@@ -65,13 +65,13 @@ function decide(
   }
   switch (request.kind) {
     case "set":
-      return decision.remembered(decideSet(decision, target, request));
+      return decision.withOutcomeRecord(decideSet(decision, target, request));
     case "fill":
       return decideFill(decision, target, request);
     case "increment":
       return decideIncrement(decision, target, request);
     case "touch":
-      return decision.remembered(decideTouch(decision, target, request));
+      return decision.withOutcomeRecord(decideTouch(decision, target, request));
     case "delete":
       return decideDelete(decision, target, request);
     case "behind":

@@ -28,7 +28,7 @@ export function decideFill(decision: Decision, target: Target, request: FillRequ
   // ⚑ fill-needs-load-lease
   if (lease?.stamp !== request.lease) return decision.notMet(target, false);
   const records = [{ kind: "lease-end", hash } as const];
-  if (leavesNothing(request, namespace.config)) {
+  if (storesNothing(request, namespace.config)) {
     // A caller that arrived after a change must not see the earlier state.
     const isLate = outdatedBy(decision, target, request.lease, request.tags) > 0;
     const outcome = isLate ? overtaken : done;
@@ -45,7 +45,7 @@ export function decideFill(decision: Decision, target: Target, request: FillRequ
 }
 
 /** Whether a fill stores nothing: the load failed, or the namespace has no negative caching. */
-function leavesNothing({ loaded, ttl }: FillRequest, config: StoredConfig): boolean {
+function storesNothing({ loaded, ttl }: FillRequest, config: StoredConfig): boolean {
   if (loaded.kind === "not-found") return ttl === "default" && config.ttlNegativeMs === 0;
   return loaded.kind === "failed";
 }

@@ -14,8 +14,8 @@ import {
 /** Bytes that one operation may copy to the thread. */
 const fetchedBytesMax = 256 * 1024 * 1024;
 const expectedMax = 256 * 1024;
-const itemsAtOnce = 256;
-const pagesAtOnce = 64;
+const itemsPerBatch = 256;
+const pagesPerBatch = 64;
 
 export class ReadAhead {
   readonly #ask: (request: Uint8Array) => Uint8Array;
@@ -72,13 +72,13 @@ export class ReadAhead {
   #following(request: Fetch): Fetch[] {
     if (request.kind === "item") {
       const [keys, at] = this.#expected.get(byteText(request.key)) ?? [[], 0];
-      return keys.slice(at + 1, at + itemsAtOnce).map((key) => ({ kind: "item", key }));
+      return keys.slice(at + 1, at + itemsPerBatch).map((key) => ({ kind: "item", key }));
     }
     if (request.kind !== "page") return [];
     // Prefetch more pages as misses accumulate. Pages are numbered in creation order.
     const misses = this.#pageMisses.get(byteText(request.key)) ?? 0;
     this.#pageMisses.set(byteText(request.key), misses + 1);
-    const length = Math.min(misses >> 3, pagesAtOnce);
+    const length = Math.min(misses >> 3, pagesPerBatch);
     const first = request.page - (request.page % (length || 1));
     return Array.from({ length }, (_, at) => ({ ...request, page: first + at }));
   }

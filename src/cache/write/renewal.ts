@@ -42,7 +42,7 @@ export function isSpared({ state, namespace }: Decision, item: Handle): boolean 
 export function mayRenewTo(state: ShardState, id: NamespaceId, ttlMs: number): boolean {
   const namespace = state.used(id);
   if (namespace === undefined) return false;
-  if (namespace.stamps.expiring !== 0 && namespace.lastingBytes > 0) return false;
+  if (namespace.stamps.expiring !== 0 && namespace.persistentBytes > 0) return false;
   const lagMs = state.rules.linkLagMs?.(namespace.settings.name) ?? 0;
   return lagMs === 0 || ttlMs + lagMs <= namespace.config.ttlMaxMs;
 }

@@ -98,7 +98,7 @@ export function roomFor(
   }
   // Never log a record that this node cannot apply. Replicas that cannot apply it fall out of sync.
   const version = (last + evictions.length + 1) as Sequence;
-  if (!state.memory.keepRoomForAll(pages.length === 0 ? items : [...items, ...pages], version)) {
+  if (!state.memory.reserveAll(pages.length === 0 ? items : [...items, ...pages], version)) {
     return outOfMemory(decision, written);
   }
   const { wanted } = namespace.budget;
@@ -117,8 +117,8 @@ function outOfMemory({ state, namespace }: Decision, written: number): Refusal {
   const text = "the node is out of memory; add memory or nodes, or lower max_bytes";
   // With grants, pooled namespaces are evicted. Many writes may wait, and each needs memory.
   const own = namespace.host.accounts.at(-1);
-  const payer = own ?? (namespace.evicts ? namespace.budget : undefined);
-  if (payer) payer.shortBy = Math.max(payer.shortBy + written, shortByItems * written);
+  const donor = own ?? (namespace.evicts ? namespace.budget : undefined);
+  if (donor) donor.shortBy = Math.max(donor.shortBy + written, shortByItems * written);
   if (!namespace.evicts) return { ...refuse("OUT_OF_MEMORY", text), isEarly: own !== undefined };
   return wait(state, namespace, nothing, text);
 }
@@ -137,7 +137,7 @@ function refusalFor(shortage: Shortage, { state, namespace }: Decision, growth: 
     return { ...full, isEarly: mayHaveDeadItems(namespace) || state.memory.deferred.size > 0 };
   }
   if (shortage === "node-full") return refuse("OUT_OF_MEMORY", nodeFull);
-  if (othersMayLeave(namespace))
+  if (canEvictElsewhere(namespace))
     return wait(state, namespace, growth, "the namespace exceeds its memory limit");
   return refuse(
     "ORIGIN_BUSY",
@@ -193,9 +193,9 @@ function mayHaveDeadItems({ budget }: Namespace): boolean {
 }
 
 /** Whether items of other shards can make room. */
-function othersMayLeave(namespace: Namespace): boolean {
+function canEvictElsewhere(namespace: Namespace): boolean {
   const { budget } = namespace;
-  return budget.isCommon && budget.held.items > namespace.heldItems();
+  return budget.isShared && budget.held.items > namespace.heldItems();
 }
 
 /** Defers a write, and triggers eviction to make space for it. */
@@ -209,7 +209,7 @@ function wait(state: ShardState, namespace: Namespace, growth: Amount, why: stri
       items: Math.max(wanted.items, Math.min(growth.items, itemsMax)),
     };
   }
-  state.suspects.add(namespace);
+  state.watchlist.add(namespace);
   const refusal = refuse("OVERLOADED", `${why}: eviction is in progress, try again`);
   return { ...refusal, isEarly: true };
 }

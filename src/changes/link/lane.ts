@@ -20,7 +20,7 @@ export type LaneOptions = {
 export type LaneTask =
   /** Invalidate in the target, and wait for its in-sync replicas. Result: {@link Lane.sent}. */
   | { readonly kind: "send"; readonly batch: Batch }
-  /** Read the primary database's position. Result: {@link Lane.positioned}. */
+  /** Read the primary database's position. Result: {@link Lane.onPosition}. */
   | { readonly kind: "position" }
   /** Read a database replica's replay position. Result: {@link Lane.replayed}. */
   | { readonly kind: "replayed"; readonly replica: number };
@@ -28,7 +28,7 @@ export type LaneTask =
 /** A node processes one request without yielding, so requests stay small. */
 const requestMax = { names: 256, bytes: 64 * 1024 };
 /** With rounds this far apart, the limit covers a round trip of 500 ms in two namespaces. */
-const roundsApartMs = 4;
+const roundIntervalMs = 4;
 const inFlightMax = 256;
 /** Large backlogs are sent a few requests at a time, so that the target keeps serving. */
 const namesInFlightMax = 8192;
@@ -115,12 +115,12 @@ export class Lane {
   ready(now: Instant): LaneTask[] {
     const tasks: LaneTask[] = [];
     if (now >= this.#sendAt && this.#canSend()) {
-      this.#sendAt = after(now, this.#backoffMs || roundsApartMs);
+      this.#sendAt = after(now, this.#backoffMs || roundIntervalMs);
       while (this.#canSend()) tasks.push(...this.#send(now));
     }
     if (this.#gate?.needsPosition && now >= this.#positionAt) {
       this.#gate.close();
-      this.#positionAt = after(now, roundsApartMs);
+      this.#positionAt = after(now, roundIntervalMs);
       tasks.push({ kind: "position" });
     }
     for (const [replica, poll] of this.#replicaPolls.entries()) {
@@ -164,8 +164,8 @@ export class Lane {
   }
 
   /** @param position undefined means the read failed */
-  positioned(position: LogPosition | undefined, now: Instant): void {
-    this.#gate?.positioned(position);
+  onPosition(position: LogPosition | undefined, now: Instant): void {
+    this.#gate?.onPosition(position);
     if (position === undefined) this.#positionAt = after(now, backoffMsMax);
   }
 

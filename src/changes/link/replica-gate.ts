@@ -40,7 +40,7 @@ export class ReplicaGate {
   }
 
   /** The result of the read after {@link close}; undefined if it failed. */
-  positioned(position: LogPosition | undefined): void {
+  onPosition(position: LogPosition | undefined): void {
     // ⚑ link-position-after-batch
     const batches = this.#closed?.batches() ?? [];
     this.#closed = undefined;

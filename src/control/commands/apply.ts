@@ -40,7 +40,7 @@ import { applyPromoteFollowers } from "./promotion.js";
 import { applyOffers, applyRecoverNamespace, applyRestore } from "./recoveries.js";
 import { settleRecoverySets } from "./recovery-sets.js";
 import { applyLeaveRegionsOut } from "./region-settings.js";
-import { remembered, respondWithoutApplying } from "./requests.js";
+import { respondWithoutApplying, withRequestResult } from "./requests.js";
 import { applyChangeSettings, applyStepLease } from "./settings.js";
 import { settleOperations } from "./settle-operations.js";
 import { applyChangeCopies, applyChangeInSync } from "./shards.js";
@@ -87,7 +87,7 @@ export function applyCommand(state: ControlState, index: number, logged: LoggedC
   }
   const next = result.ok ? draft.finish() : unchanged;
   if (requestId === undefined) return { state: next, result };
-  return { state: remembered(next, requestId, { index, result }), result };
+  return { state: withRequestResult(next, requestId, { index, result }), result };
 }
 
 // tidy: flat table, one row per command

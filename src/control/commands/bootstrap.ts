@@ -41,8 +41,8 @@ export function applyBootstrap(draft: Draft, command: Bootstrap): CommandResult 
       pendingOp: undefined,
     }),
   );
-  draft.foundCluster({ clusterId, settings, shards });
-  // No budget check: no node is registered yet (see clipFirstNamespace).
+  draft.bootstrapCluster({ clusterId, settings, shards });
+  // No budget check: no node is registered yet (see clampDefaultNamespace).
   draft.putNamespace(newNamespace(draft.index, defaultNamespaceName, firstNamespaceConfig));
   draft.note({ kind: "bootstrap", reason: `${shardCount} shards, ${settings.copies} copies` });
   migrate(draft, command.version ?? 1, { isNew: true });

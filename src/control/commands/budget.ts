@@ -25,7 +25,7 @@ const mib = 1024 * 1024;
  * The fraction of the memory that namespaces with `max_bytes_pct` fill. The rest allows for nodes
  * that have more replicas than others.
  */
-const automaticPart = 0.9;
+const automaticFraction = 0.9;
 
 /** The minimum size of an automatically sized namespace, regardless of other reservations. */
 export const automaticBytesMin = 16 * mib;
@@ -142,19 +142,19 @@ export function budgetRefusal(
     const nodes = new Map([...basis.nodes].filter(([id]) => id !== change.without));
     const short = shortOf(budgetBalances({ nodes, namespaces, settings, clusterVersion }));
     const isConcerned = short !== undefined && isAt(short.site, leaving);
-    return isConcerned ? tooLittle(`without ${change.without}`, short) : undefined;
+    return isConcerned ? shortfallRefusal(`without ${change.without}`, short) : undefined;
   }
   const total = totalBytes(basis, change);
   if (total <= totalBytes(basis)) return undefined;
   const short = shortOf(budgetBalances(basis, total));
-  return short && tooLittle(`with ${change.namespace}`, short);
+  return short && shortfallRefusal(`with ${change.namespace}`, short);
 }
 
 /**
  * The largest `max_bytes` that fits alongside the other namespaces, in whole MiB, or 0. For display
  * only: a command's result must not depend on the release.
  */
-export function roomFor(namespace: string, basis: BudgetBasis): number {
+export function largestFittingSize(namespace: string, basis: BudgetBasis): number {
   const others = totalBytes(basis, { namespace, config: undefined });
   const rooms = budgetBalances(basis).map(
     ({ site, available }) => (available * 100) / (site.copies * (100 + fragmentationPct)),
@@ -170,10 +170,10 @@ export function growthRefusal(
   const { clusterVersion } = basis;
   if (totalBytes(basis) <= totalBytes({ namespaces: before, clusterVersion })) return undefined;
   const short = shortOf(budgetBalances(basis));
-  return short && tooLittle("with this policy", short);
+  return short && shortfallRefusal("with this policy", short);
 }
 
-function tooLittle(what: string, { site, needed, available }: BudgetBalance): Refusal {
+function shortfallRefusal(what: string, { site, needed, available }: BudgetBalance): Refusal {
   const message =
     `${what} the namespaces' budgets need ${needed} bytes ` +
     `(max_bytes × ${site.copies} copies + ${fragmentationPct} %), ` +
@@ -218,7 +218,7 @@ export function refitAutomatic(draft: Draft): void {
   const rooms = budgetSites(draft).map((site) => {
     const nodes = staying.filter((node) => isAt(site, node));
     const memory = nodes.reduce((sum, { memoryBytes }) => sum + memoryBytes, 0);
-    return (memory * automaticPart * 100) / (site.copies * (100 + fragmentationPct));
+    return (memory * automaticFraction * 100) / (site.copies * (100 + fragmentationPct));
   });
   const max = Math.min(...rooms);
   if (!Number.isFinite(max)) return;
@@ -227,7 +227,7 @@ export function refitAutomatic(draft: Draft): void {
   // for uneven nodes.
   const retained = Math.min(
     (isPool ? 1 : following.length) * automaticBytesMin,
-    max / automaticPart - reserved,
+    max / automaticFraction - reserved,
   );
   const room = Math.max(max - reserved, retained);
   const parts = following.reduce((sum, { config }) => sum + config.maxBytesPct, 0);
@@ -259,10 +259,10 @@ export function poolDatabases(draft: Draft): void {
 }
 
 /** Makes a new cluster's `default` namespace scale with the nodes' memory. */
-export function freeFirstNamespace(draft: Draft): void {
+export function autoSizeDefaultNamespace(draft: Draft): void {
   const first = draft.namespaces.get(defaultNamespaceName);
   if (first === undefined) return;
-  const automatic = firstBudget(draft, firstNamespaceConfig.maxBytes);
+  const automatic = defaultBudget(draft, firstNamespaceConfig.maxBytes);
   if (first.version !== first.id && first.config.maxBytes !== automatic) return;
   const config = { ...first.config, maxBytesPct: 100 };
   draft.putNamespace({ ...first, version: draft.index, config });
@@ -271,7 +271,7 @@ export function freeFirstNamespace(draft: Draft): void {
 /**
  * The budget that namespace `default` can have, at most `wanted`; undefined means no room at all.
  */
-export function firstBudget(basis: BudgetBasis, wanted: number): number | undefined {
+export function defaultBudget(basis: BudgetBasis, wanted: number): number | undefined {
   const present = basis.namespaces.get(defaultNamespaceName)?.config.maxBytes ?? 0;
   const others = totalBytes(basis) - present;
   const balances = budgetBalances(basis, others + wanted);
@@ -289,13 +289,13 @@ export function firstBudget(basis: BudgetBasis, wanted: number): number | undefi
  * explicitly.
  * @param before the previous settings
  */
-export function recutFirstNamespace(draft: Draft, before: Settings): void {
+export function resizeDefaultNamespace(draft: Draft, before: Settings): void {
   const first = draft.namespaces.get(defaultNamespaceName);
   if (first === undefined) return;
   const { maxBytes: max } = firstNamespaceConfig;
   const { nodes, namespaces, clusterVersion } = draft;
-  const automatic = firstBudget({ nodes, namespaces, clusterVersion, settings: before }, max);
-  const maxBytes = firstBudget(draft, max);
+  const automatic = defaultBudget({ nodes, namespaces, clusterVersion, settings: before }, max);
+  const maxBytes = defaultBudget(draft, max);
   if (first.config.maxBytes !== automatic || maxBytes === undefined) return;
   if (maxBytes === automatic) return;
   const config = { ...first.config, maxBytes };
@@ -309,11 +309,11 @@ export function recutFirstNamespace(draft: Draft, before: Settings): void {
  * explicitly: a cluster of small nodes must start, and nothing is stored yet. Rounded down to whole
  * MiB if that leaves at least one.
  */
-export function clipFirstNamespace(draft: Draft): void {
+export function clampDefaultNamespace(draft: Draft): void {
   const first = draft.namespaces.get(defaultNamespaceName);
   if (first === undefined || first.version !== first.id) return;
   const available = budgetBalances(draft).reduce((sum, site) => sum + site.available, 0);
-  const maxBytes = firstBudget(draft, first.config.maxBytes);
+  const maxBytes = defaultBudget(draft, first.config.maxBytes);
   if (maxBytes === undefined || maxBytes === first.config.maxBytes) return;
   draft.putNamespace({
     ...first,

@@ -15,7 +15,7 @@ import {
 } from "../../model/shard-map.js";
 import type { Draft } from "../state/draft.js";
 import { currentRecord, isActive, isCurrent, isEligible } from "../state/registry.js";
-import { clipFirstNamespace } from "./budget.js";
+import { clampDefaultNamespace } from "./budget.js";
 import type { CommandResult, Failover, FailoverItem } from "./command.js";
 import { withLockWait } from "./lock-waits.js";
 import { Batch, conflict, type Refusal } from "./outcome.js";
@@ -27,7 +27,7 @@ import { backupsAfter, hasEpochsLeft, installed } from "./shard-change.js";
  */
 export function applyFailover(draft: Draft, command: Failover): CommandResult {
   const batch = new Batch(draft);
-  if (command.fence !== undefined) batch.beside(fence(draft, command.fence, command.reason));
+  if (command.fence !== undefined) batch.addOutcome(fence(draft, command.fence, command.reason));
   let installs = false;
   for (const item of command.items) {
     batch.item(item.expect, (shard) => {
@@ -38,7 +38,7 @@ export function applyFailover(draft: Draft, command: Failover): CommandResult {
       return undefined;
     });
   }
-  if (installs) clipFirstNamespace(draft);
+  if (installs) clampDefaultNamespace(draft);
   return batch.result();
 }
 

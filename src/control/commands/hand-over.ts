@@ -77,18 +77,18 @@ function choiceOf({ chosen, primary }: Shard, to: Member, relieves = false): Cho
 
 function successorOf(draft: Draft, shard: Shard, wanted: NodeId | undefined): Member | Refusal {
   const { id, inSync, primary } = shard;
-  const able = inSync.filter(
+  const eligible = inSync.filter(
     (member) => !sameMember(member, primary) && isActive(draft.nodes, member),
   );
   if (wanted === undefined) {
     const message = `shard ${id} has no other in-sync replica; wait for a backup to catch up`;
-    return able[0] ?? { code: "NOT_ENOUGH_REPLICAS", message };
+    return eligible[0] ?? { code: "NOT_ENOUGH_REPLICAS", message };
   }
   if (!draft.nodes.has(wanted))
     return { code: "NOT_FOUND", message: `node "${wanted}" does not exist` };
-  const names = able.map(({ node }) => node).join(", ") || "none";
+  const names = eligible.map(({ node }) => node).join(", ") || "none";
   return (
-    able.find(({ node }) => node === wanted) ??
+    eligible.find(({ node }) => node === wanted) ??
     conflict(`${wanted} has no in-sync replica of shard ${id}; eligible nodes: ${names}`)
   );
 }

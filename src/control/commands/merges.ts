@@ -84,11 +84,13 @@ export function mergeBlocker(
   }
   const [shard, other] = paused;
   // ⚑ merged-on-the-same-nodes
-  const isTogether = shard !== undefined && other !== undefined && standTogether(shard, other);
-  return isTogether ? undefined : `shards ${merge.shard} and ${merge.other} are on different nodes`;
+  const isColocated = shard !== undefined && other !== undefined && areColocated(shard, other);
+  return isColocated
+    ? undefined
+    : `shards ${merge.shard} and ${merge.other} are on different nodes`;
 }
 
-function standTogether(a: Shard, b: Shard): boolean {
+function areColocated(a: Shard, b: Shard): boolean {
   const isSame = a.inSync.length === b.inSync.length && sameMember(a.primary, b.primary);
   return isSame && a.inSync.every((member) => hasMember(b.inSync, member));
 }
@@ -117,8 +119,8 @@ function join(draft: Draft, operation: MergeOperation, released: readonly Releas
   const beginning = beginningOf(draft, released);
   for (const { shard } of released) draft.endHandOver(shard, "done");
   const [pair, last] = [released.slice(0, 2), released.slice(2)];
-  putJoined(draft, { id, parts: pair }, beginning);
-  putJoined(draft, { id: other, parts: last }, beginning);
+  putMerged(draft, { id, parts: pair }, beginning);
+  putMerged(draft, { id: other, parts: last }, beginning);
   draft.dropLastShard();
   const renumbered = last[0]?.shard.id;
   draft.putOperation({ ...operation, phase: "done", renumbered, endedAt: draft.index });
@@ -147,7 +149,7 @@ function beginningOf({ underWay, losses }: Draft, released: readonly Released[])
 /**
  * Adds a shard with the slots of all parts, on the first part's nodes. Does nothing without parts.
  */
-function putJoined(
+function putMerged(
   draft: Draft,
   { id, parts }: { readonly id: ShardId; readonly parts: readonly Released[] },
   { ordinal, ...beginning }: Beginning,

@@ -23,8 +23,8 @@ export function withoutMovedReplica(draft: Draft, shard: Shard): Shard {
   const { from } = move;
   if (sameMember(shard.primary, from) || !hasMember(shard.inSync, from)) return shard;
   const inSync = withoutMember(shard.inSync, from);
-  const able = inSync.filter((member: Member) => isEligible(draft.nodes, member));
+  const eligible = inSync.filter((member: Member) => isEligible(draft.nodes, member));
   // ⚑ moved-copy-stays
-  if (able.length < draft.settings.copies) return shard;
+  if (eligible.length < draft.settings.copies) return shard;
   return { ...shard, inSync, backups: withoutMember(shard.backups, from) };
 }

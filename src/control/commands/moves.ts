@@ -99,8 +99,8 @@ export function applyBeginDrain(draft: Draft, command: BeginDrain): CommandResul
     return refused(draft, "CONFLICT", `${memberText(member)} is not registered`);
   }
   // A node that is expected to return must have no replicas when it does.
-  const isAway = node.state === "FENCED";
-  if ((isAway && node.leftAt === undefined) || node.state === "GONE") {
+  const isAbsent = node.state === "FENCED";
+  if ((isAbsent && node.leftAt === undefined) || node.state === "GONE") {
     return refused(draft, "CONFLICT", `${node.id} is ${node.state}`);
   }
   const existing = drainOf(draft.underWay, node.id);
@@ -111,7 +111,7 @@ export function applyBeginDrain(draft: Draft, command: BeginDrain): CommandResul
   const refusal = remainderRefusal(draft, node.id, others);
   if (refusal !== undefined) return refused(draft, refusal.code, refusal.message);
   const id = draft.beginOperation({ kind: "drain", node: node.id, phase: "moving", reason });
-  const state = isAway ? "FENCED" : "DRAINING";
+  const state = isAbsent ? "FENCED" : "DRAINING";
   draft.putNode({ ...node, state, resting: false, drained: true });
   draft.note({ kind: "drain", from: node.id, reason });
   return done(draft, id);

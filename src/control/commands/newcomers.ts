@@ -12,7 +12,7 @@ import { done } from "./outcome.js";
  * Whether a node is a newcomer after this registration.
  * @param before the node's previous record
  */
-export function comesAsNewcomer(draft: Draft, before: NodeRecord | undefined): boolean {
+export function registersAsNewcomer(draft: Draft, before: NodeRecord | undefined): boolean {
   if (draft.clusterVersion < 3) return false;
   // ⚑ newcomer-across-restarts
   if (before?.isNewcomer === true) return true;

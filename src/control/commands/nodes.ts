@@ -16,7 +16,7 @@ import type { Draft } from "../state/draft.js";
 import { currentRecord } from "../state/registry.js";
 import { budgetRefusal } from "./budget.js";
 import type { CommandResult, Register, SealedReplicas, SetNodeState, Unfence } from "./command.js";
-import { comesAsNewcomer } from "./newcomers.js";
+import { registersAsNewcomer } from "./newcomers.js";
 import { done, type Refusal, refused } from "./outcome.js";
 import { withoutNode } from "./shard-change.js";
 
@@ -41,7 +41,7 @@ export function applyRegister(draft: Draft, command: Register): CommandResult {
     drained,
     provesPredecessorDead: provesDead(draft, command, before),
     resting: false,
-    ...(comesAsNewcomer(draft, before) ? { isNewcomer: true } : {}),
+    ...(registersAsNewcomer(draft, before) ? { isNewcomer: true } : {}),
   });
   // ⚑ new-process-has-no-copies
   const left = removeReplicas(draft, node, sealedBy(before, command));
@@ -134,7 +134,7 @@ function inPlaceOf(
   const { slots, primary, backups, inSync } = shard;
   const isNamed = (member: Member | undefined): boolean => member?.node === node;
   const isSettled = isNamed(primary) || backups.some(isNamed);
-  const hasFollowed = followersOf(shard).some(isNamed);
+  const wasReadReplica = followersOf(shard).some(isNamed);
   const isSame = replica.lo === slots.lo && replica.hi === slots.hi;
   // The shard has since been assigned a cold start on this process, which exited before starting
   // it.
@@ -142,9 +142,9 @@ function inPlaceOf(
   const isGivenUp = shard.beginning === "cold" && replica.last < firstSequence(shard.ordinal);
   // Likewise after a recovery: if promoted, the replica would silently lack the restored data.
   const isSuperseded = replica.last < (shard.restored?.start ?? 0);
-  if (!(isSettled || hasFollowed) || !isSame || isGivenUp || isSuperseded) return removed;
+  if (!(isSettled || wasReadReplica) || !isSame || isGivenUp || isSuperseded) return removed;
   const next = { node, incarnation: index as Incarnation };
-  if (hasFollowed) return withFollowers(removed, [...followersOf(removed), next]);
+  if (wasReadReplica) return withFollowers(removed, [...followersOf(removed), next]);
   return {
     ...removed,
     backups: [...removed.backups, next],
@@ -184,8 +184,8 @@ export function applySetNodeState(draft: Draft, command: SetNodeState): CommandR
   if (refusal !== undefined) return refused(draft, refusal.code, refusal.message);
 
   // The end of a temporary drain does not end an operator's drain.
-  const isRested = node.resting && node.drained && command.state === "ACTIVE";
-  const state = isRested ? "DRAINING" : command.state;
+  const endsTemporaryDrain = node.resting && node.drained && command.state === "ACTIVE";
+  const state = endsTemporaryDrain ? "DRAINING" : command.state;
   const drained = node.drained && state !== "ACTIVE";
   draft.putNode({ ...node, state, resting, drained, leftAt });
   const kind = { ACTIVE: "undrain", DRAINING: "drain", GONE: "leave" } as const;

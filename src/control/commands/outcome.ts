@@ -46,7 +46,7 @@ export class Batch {
   }
 
   /** Counts an outcome that belongs to no item. */
-  beside(refusal: Refusal | undefined): void {
+  addOutcome(refusal: Refusal | undefined): void {
     if (refusal === undefined) this.#applied = true;
     else this.#first ??= refusal;
   }

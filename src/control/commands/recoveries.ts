@@ -131,8 +131,8 @@ function restore(draft: Draft, shard: Shard, offer: Offer): void {
   // ⚑ lossy-recovery-is-recorded
   const durable = hasAll ? "exact" : "lossy";
   const loss = { shard: id, fromEpoch: shard.epoch, toEpoch: epoch, from, clean: false };
-  const doubt = isUnconfirmed ? { isUnconfirmed } : {};
-  draft.addLoss({ ...loss, keptThrough: 0, lostCount: "unknown", durable, ...doubt });
+  const caveat = isUnconfirmed ? { isUnconfirmed } : {};
+  draft.addLoss({ ...loss, keptThrough: 0, lostCount: "unknown", durable, ...caveat });
   const exactly = isUnconfirmed
     ? "the journal looks complete, but not all replicas could confirm it"
     : "no acknowledged write is lost";

@@ -2,7 +2,7 @@
 
 import type { Duration } from "../../base/time.js";
 import { defaultSettings, type Settings } from "../../model/settings.js";
-import { askedForLease } from "../lease/length.js";
+import { withLeaseGoal } from "../lease/length.js";
 import type { Draft } from "../state/draft.js";
 import { sitesOf } from "../state/sites.js";
 import { settingsRefusal } from "./budget.js";
@@ -25,7 +25,7 @@ type RegionSettings = Pick<
  * Cross-region timeouts in milliseconds. An election starts after at least 0.3 of a lease, or ten
  * 90 ms round trips. A remote in-sync replica may be unresponsive for four round trips of 375 ms.
  */
-const wide = { leaseMs: 3000, inSyncTimeoutMs: 1500 } as const;
+const crossRegion = { leaseMs: 3000, inSyncTimeoutMs: 1500 } as const;
 
 /**
  * Adjusts timeouts for cross-region latency. Leases extended for a home region return to their
@@ -37,20 +37,22 @@ export function timedForRegions(settings: Settings, before: Settings): Settings 
   const baseMs = baseLease(home, before, leaseUsualMs ?? leaseGoalMs);
   const goal = leaseUsualMs === undefined ? baseMs : Math.max(leaseGoalMs, baseMs);
   const timeoutMs =
-    home !== "" && survive === "region" ? wide.inSyncTimeoutMs : defaultSettings.inSyncTimeoutMs;
+    home !== "" && survive === "region"
+      ? crossRegion.inSyncTimeoutMs
+      : defaultSettings.inSyncTimeoutMs;
   const timed = {
     ...settings,
     inSyncTimeoutMs: timeoutMs * (goal / baseMs),
     leaseUsualMs: goal === baseMs ? undefined : baseMs,
   };
-  return goal === leaseGoalMs ? timed : askedForLease(timed, goal);
+  return goal === leaseGoalMs ? timed : withLeaseGoal(timed, goal);
 }
 
 /** @param present the current base lease duration */
 function baseLease(home: string, before: Settings, present: Duration): Duration {
-  if (home !== "") return Math.max(present, wide.leaseMs);
-  const isWide = before.home !== "" && present === wide.leaseMs;
-  return isWide ? defaultSettings.leaseMs : present;
+  if (home !== "") return Math.max(present, crossRegion.leaseMs);
+  const isMultiRegion = before.home !== "" && present === crossRegion.leaseMs;
+  return isMultiRegion ? defaultSettings.leaseMs : present;
 }
 
 type RegionChange = Pick<ChangeSettings["change"], Exclude<keyof RegionSettings, "leftOut">>;

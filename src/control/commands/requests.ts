@@ -15,8 +15,8 @@ export function respondWithoutApplying(
   const { requestId, basisIndex } = logged;
   if (requestId === undefined) return undefined;
   // ⚑ request-once
-  const remembered = state.requests.get(requestId);
-  if (remembered !== undefined) return remembered.result;
+  const withRequestResult = state.requests.get(requestId);
+  if (withRequestResult !== undefined) return withRequestResult.result;
   if (requestId === "" || basisIndex >= index) {
     const message = "a request needs an id and a basisIndex below its own index";
     return { ok: false, index, code: "INVALID_ARGUMENT", message };
@@ -34,7 +34,11 @@ export function respondWithoutApplying(
  * row's index. The evicted request's basis is below that index and stays the same on a retry, so
  * the retry is refused.
  */
-export function remembered(state: ControlState, requestId: string, row: RequestRow): ControlState {
+export function withRequestResult(
+  state: ControlState,
+  requestId: string,
+  row: RequestRow,
+): ControlState {
   let requests = RequestTable.of(state.requests).with(requestId, row);
   let { requestFloor } = state;
   while (requests.size > limits.adminRequestsMax) {

@@ -4,7 +4,7 @@ import { isLease, isReplicationFactor } from "../../model/cluster-settings.js";
 import type { Settings } from "../../model/settings.js";
 import { nextLeaseStep, withAdaptiveLease } from "../lease/length.js";
 import type { Draft } from "../state/draft.js";
-import { recutFirstNamespace, settingsRefusal } from "./budget.js";
+import { resizeDefaultNamespace, settingsRefusal } from "./budget.js";
 import type { ChangeSettings, CommandResult, StepLease } from "./command.js";
 import { withLinks } from "./links.js";
 import { conflict, done, type Refusal, refused } from "./outcome.js";
@@ -40,7 +40,7 @@ export function applyChangeSettings(draft: Draft, command: ChangeSettings): Comm
   else if (regions.changes.length > 0) settings = timedForRegions(settings, before);
   draft.changeSettings(settings);
   if (settings.home !== before.home || settings.survive !== before.survive) {
-    recutFirstNamespace(draft, before);
+    resizeDefaultNamespace(draft, before);
   }
   const misplaced = settings.home === "" ? undefined : placementRefusal(draft, before);
   if (misplaced !== undefined) return refused(draft, misplaced.code, misplaced.message);

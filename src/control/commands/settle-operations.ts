@@ -24,10 +24,10 @@ import { handOverMoved } from "./hand-over.js";
 import { cancelMove } from "./moves.js";
 
 /** The phase of a move, as the state now shows it. */
-type Standing = { readonly phase: "moving" | "done" | "aborted"; readonly outcome: string };
+type MoveStatus = { readonly phase: "moving" | "done" | "aborted"; readonly outcome: string };
 
-const moving: Standing = { phase: "moving", outcome: "" };
-const done: Standing = { phase: "done", outcome: "" };
+const moving: MoveStatus = { phase: "moving", outcome: "" };
+const done: MoveStatus = { phase: "done", outcome: "" };
 
 /**
  * Ends the operations that the current command completed or made impossible.
@@ -37,7 +37,7 @@ export function settleOperations(draft: Draft, before: ControlState): void {
   const open = [...draft.underWay.values()];
   const moves = open.filter((one) => one.kind === "move");
   for (const move of moves) if (isTouched(draft, before, move)) settleMove(draft, move);
-  for (const move of moves) if (isTouched(draft, before, move)) giveUpDrained(draft, move);
+  for (const move of moves) if (isTouched(draft, before, move)) cancelIfTargetDrained(draft, move);
   for (const { id, shard } of moves) {
     const move = draft.underWay.get(id);
     // ⚑ moved-once-in-sync
@@ -60,14 +60,14 @@ function isTouched(draft: Draft, before: ControlState, { id, shard }: MoveRecord
 
 function settleMove(draft: Draft, move: MoveRecord): void {
   const shard = draft.shard(move.shard);
-  const standing =
+  const status =
     shard && (move.what === "copy" ? replicaOf(draft, move, shard) : roleOf(draft, move, shard));
-  if (standing === undefined || standing.phase === move.phase) return;
-  if (standing.phase === "moving") {
+  if (status === undefined || status.phase === move.phase) return;
+  if (status.phase === "moving") {
     draft.putOperation({ ...move, phase: "moving" });
     return;
   }
-  const { phase, outcome } = standing;
+  const { phase, outcome } = status;
   draft.putOperation({ ...move, phase, outcome, endedAt: draft.index });
   if (phase === "done") recordPinned(draft, move);
   draft.note({
@@ -83,16 +83,16 @@ function settleMove(draft: Draft, move: MoveRecord): void {
 function recordPinned(draft: Draft, { shard: id, to, what, parent }: MoveRecord): void {
   const shard = draft.shard(id);
   if (shard === undefined || draft.clusterVersion < 3 || what !== "copy") return;
-  const isByHand = parent === 0;
-  if (!isByHand && shard.pinned === undefined) return;
+  const isManual = parent === 0;
+  if (!isManual && shard.pinned === undefined) return;
   const pinned = replicasOf(shard)
     .map(({ node }) => node)
-    .filter((node) => (node === to.node ? isByHand : shard.pinned?.includes(node)));
+    .filter((node) => (node === to.node ? isManual : shard.pinned?.includes(node)));
   draft.putShard({ ...shard, pinned: pinned.length === 0 ? undefined : pinned });
 }
 
 /** Cancels a move whose target is being drained, unless the target serves the shard already. */
-function giveUpDrained(draft: Draft, { id, to }: MoveRecord): void {
+function cancelIfTargetDrained(draft: Draft, { id, to }: MoveRecord): void {
   const move = draft.underWay.get(id);
   if (move?.kind !== "move") return;
   const target = currentRecord(draft.nodes, to);
@@ -103,7 +103,7 @@ function giveUpDrained(draft: Draft, { id, to }: MoveRecord): void {
 }
 
 /** Undefined means unchanged. */
-function replicaOf(draft: Draft, move: MoveRecord, shard: Shard): Standing | undefined {
+function replicaOf(draft: Draft, move: MoveRecord, shard: Shard): MoveStatus | undefined {
   const { from, to, phase } = move;
   const replicas = replicasOf(shard);
   const isHeld = hasMember(replicas, from);
@@ -141,14 +141,14 @@ function isCutOff(draft: Draft, shard: Shard, member: Member): boolean {
   return !isEligible(draft.nodes, member) && !hasMember(shard.inSync, member);
 }
 
-function roleOf(draft: Draft, { from, to }: MoveRecord, shard: Shard): Standing | undefined {
+function roleOf(draft: Draft, { from, to }: MoveRecord, shard: Shard): MoveStatus | undefined {
   if (sameMember(shard.primary, to)) return done;
   if (!sameMember(shard.primary, from)) return gone(`${from.node} is not the primary any more`);
   const isSuccessor = isCurrent(draft.nodes, to) && hasMember(shard.inSync, to);
   return isSuccessor ? moving : gone(`${to.node} is not in sync any more`);
 }
 
-function gone(outcome: string): Standing {
+function gone(outcome: string): MoveStatus {
   return { phase: "aborted", outcome };
 }
 

@@ -19,7 +19,7 @@ export function applyBeginSplit(draft: Draft, command: BeginSplit): CommandResul
   const batch = new Batch(draft);
   let id = 0;
   batch.shard(command.shard, (shard) => {
-    const refusal = cutRefusal(draft, shard, at);
+    const refusal = splitSlotRefusal(draft, shard, at);
     if (refusal !== undefined) return refusal;
     const head = { kind: "split", shard: shard.id, basis: shard.epoch, phase: "queued" } as const;
     const mark = isAutomatic === true ? { isAutomatic } : {};
@@ -29,7 +29,7 @@ export function applyBeginSplit(draft: Draft, command: BeginSplit): CommandResul
   return batch.result(id);
 }
 
-function cutRefusal(draft: Draft, shard: Shard, at: Slot): Refusal | undefined {
+function splitSlotRefusal(draft: Draft, shard: Shard, at: Slot): Refusal | undefined {
   const { lo, hi } = shard.slots;
   if (lo === hi) return conflict(`shard ${shard.id} cannot be split: it has only one slot`);
   if (at <= lo || at > hi) {

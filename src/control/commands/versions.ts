@@ -7,7 +7,7 @@ import {
   firstNamespaceConfig,
 } from "../../model/namespace-config.js";
 import type { Draft } from "../state/draft.js";
-import { freeFirstNamespace, poolDatabases } from "./budget.js";
+import { autoSizeDefaultNamespace, poolDatabases } from "./budget.js";
 import type { CommandResult, RaiseVersion } from "./command.js";
 import { recordEarlyNewcomers } from "./newcomers.js";
 import { done, refused } from "./outcome.js";
@@ -37,7 +37,7 @@ export function migrate(
   const reaches = (version: ClusterVersion): boolean => from < version && version <= to;
   draft.raiseVersion(to);
   if (reaches(3) && isNew) {
-    freeFirstNamespace(draft);
+    autoSizeDefaultNamespace(draft);
     draft.changeSettings({ ...draft.settings, autoBalance: true, autoSplit: true });
     recordEarlyNewcomers(draft);
   }

@@ -64,7 +64,7 @@ export class Absences {
       const isLeaving = live && heartbeat?.leaving === true;
       if (record.state === "GONE" || (live && !isLeaving)) continue;
       // A new leader has received no heartbeats yet, so their absence proves nothing.
-      const isAway = isLeaving || missing || record.state === "FENCED";
+      const isAbsent = isLeaving || missing || record.state === "FENCED";
       if (isLeaving && !isAwaited(record)) {
         away.add(record.id);
         continue;
@@ -75,10 +75,10 @@ export class Absences {
       const since = this.#since.get(name) ?? this.#announcements.of(member) ?? time.now;
       this.#since.set(name, since);
       // ⚑ return-is-awaited-briefly
-      const isRecent = !time.hasCome(after(since, returnWaitMs));
-      if (isRecent && isAway) away.add(record.id);
+      const isRecent = !time.hasPassed(after(since, returnWaitMs));
+      if (isRecent && isAbsent) away.add(record.id);
       if (isRecent && isAwaited(record)) awaited.add(record.id);
-      else if (!live && time.hasCome(after(since, restoreAfterMs))) lost.add(record.id);
+      else if (!live && time.hasPassed(after(since, restoreAfterMs))) lost.add(record.id);
       if (isRecent && lost.has(record.id) && !record.drained) mayReturn.add(record.id);
     }
     for (const name of this.#since.keys()) if (!seen.has(name)) this.#since.delete(name);

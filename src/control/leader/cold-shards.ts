@@ -17,7 +17,11 @@ import { orphanedShards } from "./failover.js";
 import type { IndirectProbe } from "./indirect-probe.js";
 import { chooseColdPrimary } from "./placement/replica-plans.js";
 import type { ProposalTracker } from "./proposals.js";
-import { isBehind, silentRegions, wasBehind } from "./regions/silent-regions.js";
+import {
+  isInUnreachableRegions,
+  unreachableRegions,
+  wasInUnreachableRegions,
+} from "./regions/silent-regions.js";
 import type { LeaderView } from "./roster.js";
 
 /**
@@ -30,7 +34,7 @@ const settleMs = { first: 5000 as Duration, again: 1500 as Duration };
 const promotionMsMax: Duration = 5000;
 
 /** The leader's information about nodes that it cannot reach. */
-export type SilenceEvidence = {
+export type ReachabilityEvidence = {
   /** Whether it was elected less than one lease duration ago. */
   readonly quiet: boolean;
   readonly probe: IndirectProbe;
@@ -45,9 +49,9 @@ export class ColdStarts {
   /** When each shard was left without a primary or a candidate. */
   readonly #orphanedSince = new Map<ShardId, Instant>();
   /** The subset whose replicas were at some point all in unresponsive regions. */
-  readonly #behind = new Set<ShardId>();
+  readonly #inUnreachableRegions = new Set<ShardId>();
   /** When each shard became due for promotion of a read replica. */
-  readonly #followedSince = new Map<ShardId, Instant>();
+  readonly #promotableSince = new Map<ShardId, Instant>();
 
   constructor(expectedNodes: number, electedAt: Instant) {
     this.#expectedNodes = expectedNodes;
@@ -68,13 +72,13 @@ export class ColdStarts {
   plan(
     cluster: LeaderView,
     proposals: ProposalTracker,
-    evidence: SilenceEvidence,
+    evidence: ReachabilityEvidence,
   ): readonly Shard[] {
     const orphaned = orphanedShards(cluster, proposals);
     this.#record(orphaned, cluster, evidence.quiet);
     if (orphaned.length === 0 || this.#isSettling(cluster)) return [];
     const due = orphaned.filter((shard) => this.#isDue(shard, cluster, evidence));
-    const followed = due.filter((shard) => this.#isFollowed(shard, cluster));
+    const followed = due.filter((shard) => this.#isPromotable(shard, cluster));
     this.#begin(
       due.filter((shard) => !followed.includes(shard)),
       cluster,
@@ -104,12 +108,14 @@ export class ColdStarts {
   #record(orphaned: readonly Shard[], cluster: LeaderView, quiet: boolean): void {
     const { now } = cluster.time;
     const present = new Set(orphaned.map(({ id }) => id));
-    for (const shard of this.#behind) if (!present.has(shard)) this.#behind.delete(shard);
+    for (const shard of this.#inUnreachableRegions)
+      if (!present.has(shard)) this.#inUnreachableRegions.delete(shard);
     // A new leader has received no heartbeats yet, which does not make a region unreachable.
     if (!quiet && orphaned.length > 0 && cluster.state.settings.home !== "") {
-      const silent = silentRegions(cluster);
+      const silent = unreachableRegions(cluster);
       for (const shard of orphaned) {
-        if (isBehind(silent, shard, cluster)) this.#behind.add(shard.id);
+        if (isInUnreachableRegions(silent, shard, cluster))
+          this.#inUnreachableRegions.add(shard.id);
       }
     }
     // An earlier leader may have fenced them with their whole region. The first voter to return
@@ -117,7 +123,7 @@ export class ColdStarts {
     // ⚑ patience-outlives-its-leader
     const isInherited = quiet && cluster.state.settings.home !== "";
     for (const shard of isInherited ? orphaned : []) {
-      if (wasBehind(shard, cluster.state)) this.#behind.add(shard.id);
+      if (wasInUnreachableRegions(shard, cluster.state)) this.#inUnreachableRegions.add(shard.id);
     }
     for (const shard of this.#orphanedSince.keys()) {
       if (!present.has(shard)) this.#orphanedSince.delete(shard);
@@ -125,8 +131,8 @@ export class ColdStarts {
     for (const shard of present) {
       if (!this.#orphanedSince.has(shard)) this.#orphanedSince.set(shard, now);
     }
-    for (const shard of this.#followedSince.keys()) {
-      if (!present.has(shard)) this.#followedSince.delete(shard);
+    for (const shard of this.#promotableSince.keys()) {
+      if (!present.has(shard)) this.#promotableSince.delete(shard);
     }
   }
 
@@ -135,20 +141,24 @@ export class ColdStarts {
     const present = roster.live.filter(({ record }) => record.state === "ACTIVE").length;
     if (present >= this.#expectedNodes) return false;
     const isFirst = state.shards.every((shard) => shard.epoch === 0);
-    if (time.hasCome(after(this.#lastUpdateAt, isFirst ? settleMs.first : settleMs.again))) {
+    if (time.hasPassed(after(this.#lastUpdateAt, isFirst ? settleMs.first : settleMs.again))) {
       return false;
     }
     return !state.shards.some((shard) => roster.isServed(shard));
   }
 
-  #isDue(shard: Shard, cluster: LeaderView, { quiet, probe, awaited }: SilenceEvidence): boolean {
+  #isDue(
+    shard: Shard,
+    cluster: LeaderView,
+    { quiet, probe, awaited }: ReachabilityEvidence,
+  ): boolean {
     const { state, roster, time } = cluster;
     const { givenUp, onNoReplica, coldAfterMs, regionPatienceMs } = state.settings;
     if (shard.epoch === 0) return true;
     if (quiet || shard.inSync.some((member) => isEligible(state.nodes, member))) return false;
     const absent = shard.inSync.filter((member) => roster.mayReturn(member));
     if (absent.length === 0) return true;
-    if (givenUp !== "" && isBehind(new Set([givenUp]), shard, cluster)) return true;
+    if (givenUp !== "" && isInUnreachableRegions(new Set([givenUp]), shard, cluster)) return true;
     if (onNoReplica === "wait") return false;
     // ⚑ stopped-copy-is-awaited
     if (absent.some(({ node }) => awaited.has(node))) return false;
@@ -158,19 +168,19 @@ export class ColdStarts {
     const since = this.#orphanedSince.get(shard.id) ?? time.now;
     // The first node of a region that is reachable again does not end the wait for the others.
     // ⚑ region-is-awaited
-    const isRegionLost = this.#behind.has(shard.id);
+    const isRegionLost = this.#inUnreachableRegions.has(shard.id);
     const timeoutMs = isRegionLost ? Math.max(regionPatienceMs, coldAfterMs) : coldAfterMs;
     // ⚑ cold-start-waits
-    if (!time.hasCome(after(since, timeoutMs))) return false;
+    if (!time.hasPassed(after(since, timeoutMs))) return false;
     const startsEmpty = !isRegionLost || state.settings.onHomeLost === "cold";
     // ⚑ unevictable-is-awaited
-    if (startsEmpty && !time.hasCome(after(since, unevictableWaitMs(state, shard)))) return false;
+    if (startsEmpty && !time.hasPassed(after(since, unevictableWaitMs(state, shard)))) return false;
     // ⚑ heard-copy-is-awaited
-    return probe.areSilent(absent, cluster);
+    return probe.areUnreachable(absent, cluster);
   }
 
   /** Whether a read replica may be promoted, and the wait for it has not timed out. */
-  #isFollowed(shard: Shard, { state, roster, time }: LeaderView): boolean {
+  #isPromotable(shard: Shard, { state, roster, time }: LeaderView): boolean {
     const { givenUp, onHomeLost } = state.settings;
     if (givenUp === "" && onHomeLost !== "stale") return false;
     // A returned node's journal is more complete than any read replica.
@@ -178,9 +188,9 @@ export class ColdStarts {
       roster.live.some(({ record }) => record.id === node && record.storeId === storeId);
     if (shard.recoverySet?.some(isBack) && state.settings.journal !== "off") return false;
     if (!followersOf(shard).some((member) => roster.isLive(member))) return false;
-    const since = this.#followedSince.get(shard.id) ?? time.now;
-    this.#followedSince.set(shard.id, since);
-    return !time.hasCome(after(since, promotionMsMax));
+    const since = this.#promotableSince.get(shard.id) ?? time.now;
+    this.#promotableSince.set(shard.id, since);
+    return !time.hasPassed(after(since, promotionMsMax));
   }
 }
 

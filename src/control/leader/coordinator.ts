@@ -46,7 +46,7 @@ export type CoordinatorReady = {
 /** The maximum planning passes per tick, so that conflicting plans cannot spin. */
 const plansPerTickMax = 16;
 /** Events trigger planning immediately; expired deadlines may wait this long. */
-const plansApartMs: Duration = 40;
+const planIntervalMs: Duration = 40;
 /** Planning time grows with the shard count, so the interval does too. */
 const shardsPerMs = 256;
 /**
@@ -122,7 +122,7 @@ export class Coordinator {
       const divergence = this.#hashes.compare(message);
       if (divergence !== undefined) this.#divergences.push(divergence);
       if (readIndex !== undefined) {
-        leadership.grantor.proved(message, readIndex);
+        leadership.grantor.confirmWithoutRound(message, readIndex);
         this.#grant(now);
       }
       // Start a round even if none is needed, since missed heartbeats count only up to the last
@@ -190,7 +190,7 @@ export class Coordinator {
   tick(now: Instant, voters?: Voters): void {
     const leadership = this.#leadership;
     if (leadership === undefined) return;
-    if (voters !== undefined) leadership.votersAre(voters);
+    if (voters !== undefined) leadership.setVoters(voters);
     leadership.detector.tick(now);
     this.#proposals.tick(now);
     this.#plansLeft = plansPerTickMax;
@@ -199,8 +199,8 @@ export class Coordinator {
       this.#roundFailed(leadership, token);
     }
     this.#beginRound(leadership, now);
-    const apartMs = Math.max(plansApartMs, this.#state.shards.length / shardsPerMs);
-    if (now - this.#checkedAt >= apartMs) this.#planDueAt = now;
+    const intervalMs = Math.max(planIntervalMs, this.#state.shards.length / shardsPerMs);
+    if (now - this.#checkedAt >= intervalMs) this.#planDueAt = now;
   }
 
   /** When a tick is needed to begin the round that a heartbeat waits for; `never` if none waits. */

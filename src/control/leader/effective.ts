@@ -46,7 +46,7 @@ function versionReached(cluster: LeaderView, times: ServeTimes): number {
     // A deposed primary may serve under an older config until its lease ends, whatever the new one
     // reports meanwhile ⚑.
     const deposedMayServe = shard.takeover === "fenced" || shard.primary === undefined;
-    if (deposedMayServe && !cluster.time.hasCome(times.notBefore(shard.id))) return 0;
+    if (deposedMayServe && !cluster.time.hasPassed(times.notBefore(shard.id))) return 0;
     // Without a primary nothing is served, and the next one first logs every config below its
     // epoch.
     if (shard.primary === undefined) continue;

@@ -18,7 +18,7 @@ import type { ProposalTracker } from "./proposals.js";
 import type { LeaderView, RosterEntry } from "./roster.js";
 
 /** Unanswered rounds after which a suspected node is fenced even without a successor. */
-const silentRoundsMax = 10;
+const unansweredRoundsMax = 10;
 
 /** A node that must not be trusted with a lease, and why. */
 type Suspect = { readonly view: RosterEntry; readonly reason: string };
@@ -28,7 +28,7 @@ export class Failovers {
   readonly #positions: PositionRounds;
   readonly #grantor: LeaseGrantor;
   /** Rounds that brought no response about a suspect's shards, by suspect. */
-  readonly #silentRounds = new Map<string, number>();
+  readonly #unansweredRounds = new Map<string, number>();
 
   constructor(term: Term, grantor: LeaseGrantor) {
     this.#positions = new PositionRounds(term);
@@ -36,8 +36,8 @@ export class Failovers {
   }
 
   /** Returns false for a response from an older round. */
-  answered(from: NodeId, response: PositionResponse): boolean {
-    return this.#positions.answered(from, response);
+  onResponse(from: NodeId, response: PositionResponse): boolean {
+    return this.#positions.onResponse(from, response);
   }
 
   /**
@@ -52,7 +52,7 @@ export class Failovers {
       if (suspect !== undefined) {
         if (this.#grantor.freeze(view.member)) hasChanged = true;
       } else if (!proposals.isNodeBusy(view.record.id)) {
-        if (this.#grantor.thaw(view.member)) hasChanged = true;
+        if (this.#grantor.unfreeze(view.member)) hasChanged = true;
       }
     }
     return hasChanged;
@@ -69,8 +69,8 @@ export class Failovers {
     );
     const questions = requestsOf(needs, cluster);
     if (this.#positions.shards !== undefined) {
-      const isWide = cluster.state.settings.home !== "";
-      if (!this.#positions.isOver(cluster.time, isWide)) return [];
+      const isMultiRegion = cluster.state.settings.home !== "";
+      if (!this.#positions.isOver(cluster.time, isMultiRegion)) return [];
       this.#decide({ suspects, questions }, cluster, proposals);
     } else {
       this.#fenceWithoutSuccessor({ suspects, questions }, proposals);
@@ -147,11 +147,11 @@ export class Failovers {
     const name = memberText(member);
     if (items.length === 0 && hasSuccessor(suspect, plan)) {
       // Unresponsive candidates may still be alive, so query them again.
-      const silent = (this.#silentRounds.get(name) ?? 0) + 1;
-      this.#silentRounds.set(name, silent);
-      if (silent < silentRoundsMax) return;
+      const silent = (this.#unansweredRounds.get(name) ?? 0) + 1;
+      this.#unansweredRounds.set(name, silent);
+      if (silent < unansweredRoundsMax) return;
     }
-    this.#silentRounds.delete(name);
+    this.#unansweredRounds.delete(name);
     proposeFailover(member, items, suspect.reason, proposals);
   }
 }

@@ -2,7 +2,7 @@
 // reduced to fit the nodes that were present when the shards were first placed.
 
 import { defaultNamespaceName, firstNamespaceConfig } from "../../model/namespace-config.js";
-import { firstBudget } from "../commands/budget.js";
+import { defaultBudget } from "../commands/budget.js";
 import type { ControlState, NodeRecord } from "../state/control-state.js";
 import type { ProposalTracker } from "./proposals.js";
 
@@ -13,8 +13,8 @@ export function planFirstBudget(state: ControlState, proposals: ProposalTracker)
   const first = state.namespaces.get(defaultNamespaceName);
   if (first === undefined || proposals.isTopicBusy(topic)) return;
   const { config, name, version } = first;
-  if (config.maxBytes >= firstNamespaceConfig.maxBytes || !wasCut(state)) return;
-  const maxBytes = firstBudget(state, firstNamespaceConfig.maxBytes);
+  if (config.maxBytes >= firstNamespaceConfig.maxBytes || !wasClamped(state)) return;
+  const maxBytes = defaultBudget(state, firstNamespaceConfig.maxBytes);
   if (maxBytes === undefined || maxBytes <= config.maxBytes) return;
   const next = { ...config, maxBytes };
   const command = { kind: "set-namespace", name, config: next, expectVersion: version } as const;
@@ -25,7 +25,7 @@ export function planFirstBudget(state: ControlState, proposals: ProposalTracker)
  * Whether the budget is exactly what fits without the latest nodes. Nothing else in the state
  * distinguishes a reduced budget from an explicit one.
  */
-function wasCut(state: ControlState): boolean {
+function wasClamped(state: ControlState): boolean {
   const { maxBytes } = state.namespaces.get(defaultNamespaceName)?.config ?? firstNamespaceConfig;
   const nodes: NodeRecord[] = [...state.nodes.values()]
     .filter((node) => node.state === "ACTIVE")
@@ -33,7 +33,7 @@ function wasCut(state: ControlState): boolean {
   for (let count = nodes.length - 1; count > 0; count--) {
     const present = new Map(nodes.slice(0, count).map((node) => [node.id, node]));
     const basis = { ...state, nodes: present };
-    if (firstBudget(basis, firstNamespaceConfig.maxBytes) === maxBytes) return true;
+    if (defaultBudget(basis, firstNamespaceConfig.maxBytes) === maxBytes) return true;
   }
   return false;
 }

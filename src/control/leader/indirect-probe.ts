@@ -33,11 +33,11 @@ export class IndirectProbe {
   /** Whether the last round is complete, so that the next one can begin. */
   isOver({ state, time }: LeaderView): boolean {
     if (state.clusterVersion < version) return false;
-    return time.hasCome(after(this.#requestedAt, everyMs(state.settings.leaseMs)));
+    return time.hasPassed(after(this.#requestedAt, everyMs(state.settings.leaseMs)));
   }
 
   /** Begins a round: asks these nodes which peers they can reach. */
-  ask(requested: readonly RosterEntry[], { state, time }: LeaderView): readonly Addressed[] {
+  beginRound(requested: readonly RosterEntry[], { state, time }: LeaderView): readonly Addressed[] {
     this.#requestedAt = time.now;
     this.#round++;
     const since = this.#round - freshRounds;
@@ -60,7 +60,7 @@ export class IndirectProbe {
   }
 
   /** Returns false for a response that came too late to count. */
-  answered(from: NodeId, { term, round, incarnation, heard }: IndirectProbeResponse): boolean {
+  onResponse(from: NodeId, { term, round, incarnation, heard }: IndirectProbeResponse): boolean {
     if (term !== this.#term || round > this.#round || round <= this.#round - freshRounds) {
       return false;
     }
@@ -84,7 +84,7 @@ export class IndirectProbe {
    * Whether no node that the leader reaches has reached any of these processes for several rounds.
    * Until all nodes support indirect probes, only the leader's own view counts.
    */
-  areSilent(members: readonly Member[], { state, roster }: LeaderView): boolean {
+  areUnreachable(members: readonly Member[], { state, roster }: LeaderView): boolean {
     if (state.clusterVersion < version) return true;
     const since = this.#round - freshRounds;
     if (since < 0) return false;

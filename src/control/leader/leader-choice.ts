@@ -69,9 +69,9 @@ export class LeaderChoice {
     const { rounds, since } = this.#better;
     // The leader cannot reach part of the cluster, so the transfer must not wait.
     const isUrgent = best.its[0] > own[0] || best.its[1] > own[1];
-    const isSure = isUrgent ? rounds >= roundsMin : time.hasCome(after(since, cooldownMs));
+    const isSure = isUrgent ? rounds >= roundsMin : time.hasPassed(after(since, cooldownMs));
     // ⚑ lead-where-copies-are
-    if (!isSure || !time.hasCome(after(this.#triedAt, pauseMs))) return undefined;
+    if (!isSure || !time.hasPassed(after(this.#triedAt, pauseMs))) return undefined;
     this.#triedAt = time.now;
     return node;
   }

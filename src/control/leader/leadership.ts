@@ -13,7 +13,7 @@ import type {
   LeaseMessage,
   PositionResponse,
 } from "../lease/message.js";
-import { PermitLender } from "../origin/lender.js";
+import { PermitGrantor } from "../origin/lender.js";
 import type { ControlState } from "../state/control-state.js";
 import { Absences, type Announcements } from "./absences.js";
 import { ColdStarts } from "./cold-shards.js";
@@ -36,7 +36,7 @@ import { PlanTime } from "./plan-time.js";
 import type { ProposalTracker } from "./proposals.js";
 import { ExcludedRegions } from "./regions/excluded-regions.js";
 import { FollowerPlan } from "./regions/follower-plan.js";
-import { planEndOfGivingUp } from "./regions/lost-region.js";
+import { planClearLostRegion } from "./regions/lost-region.js";
 import { Promotions } from "./regions/promotions.js";
 import { type PlanBasis, Replanning } from "./replanning.js";
 import { type LeaderView, Roster, type RosterEntry } from "./roster.js";
@@ -78,7 +78,7 @@ export class Leadership {
   readonly #primaryBalance: PrimaryBalance;
   readonly #slowJoins = new SlowJoins();
   readonly #leaseChange = new LeaseChange();
-  readonly #lender: PermitLender;
+  readonly #permits: PermitGrantor;
   #voters: Voters = { self: "" as NodeId, ids: [] };
   #successor: NodeId | undefined;
   readonly #replanning = new Replanning();
@@ -99,12 +99,12 @@ export class Leadership {
     this.#followers = new FollowerPlan(term);
     this.#returned = new ReturnedNodes(expectedNodes);
     this.#primaryBalance = new PrimaryBalance(electedAt);
-    this.#lender = new PermitLender(state, electedAt);
+    this.#permits = new PermitGrantor(state, electedAt);
     this.#watch(state);
   }
 
   /** Sets the current voters, which are the candidates for a leadership transfer. */
-  votersAre(voters: Voters): void {
+  setVoters(voters: Voters): void {
     this.#voters = voters;
   }
 
@@ -117,8 +117,8 @@ export class Leadership {
 
   /** Returns false for a heartbeat older than one already received. */
   onHeartbeat(heartbeat: Heartbeat, state: ControlState, now: Instant): boolean {
-    if (!this.grantor.arrived(heartbeat)) return false;
-    this.#lender.onHeartbeat(heartbeat, state, now);
+    if (!this.grantor.onHeartbeat(heartbeat)) return false;
+    this.#permits.onHeartbeat(heartbeat, state, now);
     // A process that no confirmation reaches cannot serve, so its heartbeats do not count.
     if (this.grantor.isInContact(heartbeat)) this.detector.recordContact(heartbeat);
     this.#nodes.onHeartbeat(heartbeat, now);
@@ -133,9 +133,9 @@ export class Leadership {
   /** Returns false for a response from an older round. */
   onPositionResponse(from: NodeId, response: PositionResponse): boolean {
     const isAwaited =
-      this.#failovers.answered(from, response) ||
-      this.#promotions.answered(from, response) ||
-      this.#followers.answered(from, response);
+      this.#failovers.onResponse(from, response) ||
+      this.#promotions.onResponse(from, response) ||
+      this.#followers.onResponse(from, response);
     // ⚑ plan-follows-answers
     if (isAwaited) this.#replanning.changed();
     return isAwaited;
@@ -143,7 +143,7 @@ export class Leadership {
 
   /** Returns false for a response that no longer counts. */
   onProbeResponse(from: NodeId, response: IndirectProbeResponse): boolean {
-    const isNew = this.#probe.answered(from, response);
+    const isNew = this.#probe.onResponse(from, response);
     if (isNew) this.#replanning.changed();
     return isNew;
   }
@@ -152,7 +152,7 @@ export class Leadership {
   applied(before: ControlState, state: ControlState, now: Instant): void {
     const leaseEnd = (member: Member) => this.#leaseEnd(member, state);
     this.#times.observe({ before, after: state, now, leaseEnd });
-    this.#lender.applied(before, state, now, leaseEnd);
+    this.#permits.applied(before, state, now, leaseEnd);
     if (before.settings.leaseMs !== state.settings.leaseMs) {
       this.detector.changeLimits(detectorLimits(state.settings), before.settings.leaseMs);
     }
@@ -168,7 +168,7 @@ export class Leadership {
   /** The confirmations that may be sent now. */
   grants(state: ControlState, now: Instant): readonly Addressed[] {
     const serveAfter = (member: Member) => this.#times.waitsOf(member, state, now);
-    const origins = (heartbeat: Heartbeat) => this.#lender.grants(heartbeat, now);
+    const origins = (heartbeat: Heartbeat) => this.#permits.grants(heartbeat, now);
     return this.grantor.grants({ term: this.#term, state, now, serveAfter, origins });
   }
 
@@ -195,7 +195,7 @@ export class Leadership {
 
   #planAll(before: LeaderView, proposals: ProposalTracker): readonly Addressed[] {
     const { state, time } = before;
-    const quiet = !time.hasCome(after(this.#electedAt, fullLease(state.settings)));
+    const quiet = !time.hasPassed(after(this.#electedAt, fullLease(state.settings)));
     const isNew = this.#failovers.evaluateNodes(before, proposals, quiet);
     // Rebuild the roster: a node that has just become suspected must not be assigned anything.
     const roster = isNew ? new Roster(state, this.detector, this.grantor) : before.roster;
@@ -203,7 +203,7 @@ export class Leadership {
     const messages: Addressed[] = [];
     if (!quiet) messages.push(...this.#failovers.plan(cluster, proposals));
     const probe = this.#probe;
-    messages.push(...this.#listen(cluster, proposals));
+    messages.push(...this.#sendProbes(cluster, proposals));
     const absent = this.#absences.at(cluster);
     const { awaited } = absent;
     const followed = this.#coldStarts.plan(cluster, proposals, { quiet, probe, awaited });
@@ -211,8 +211,8 @@ export class Leadership {
     this.#nodes.plan(cluster, proposals);
     messages.push(...this.#handOvers.plan(cluster, proposals));
     this.#merging.plan(cluster, proposals);
-    const isGiving = (node: NodeId) => this.#handOvers.isGiving(node);
-    messages.push(...this.#replicas.plan(cluster, proposals, absent, isGiving));
+    const isHandingOver = (node: NodeId) => this.#handOvers.isHandingOver(node);
+    messages.push(...this.#replicas.plan(cluster, proposals, absent, isHandingOver));
     messages.push(...this.#followers.plan(cluster, proposals, absent.lost));
     this.#moves.plan(cluster, proposals);
     // ⚑ returned-node-works
@@ -220,7 +220,7 @@ export class Leadership {
     // ⚑ newcomer-gets-its-share
     this.#newcomers.plan(cluster, proposals);
     this.#leftOut.plan(cluster, proposals);
-    planEndOfGivingUp(cluster, proposals);
+    planClearLostRegion(cluster, proposals);
     // ⚑ primaries-return
     this.#primaryBalance.plan(cluster, proposals, absent.awaited.size > 0);
     planFirstBudget(state, proposals);
@@ -233,7 +233,7 @@ export class Leadership {
    * Sends indirect probes while a node that the shards need is unreachable: to the voters, since
    * one of them may be a better leader, and to all nodes while a shard may have to restart empty.
    */
-  #listen(cluster: LeaderView, proposals: ProposalTracker): readonly Addressed[] {
+  #sendProbes(cluster: LeaderView, proposals: ProposalTracker): readonly Addressed[] {
     const { roster } = cluster;
     const areAwaited = orphanedShards(cluster, proposals).some(({ epoch, inSync }) => {
       return epoch > 0 && inSync.some((member) => roster.mayReturn(member));
@@ -244,13 +244,13 @@ export class Leadership {
     const areAllAsked = areAwaited && cluster.state.settings.onNoReplica === "cold";
     const isAsked = ({ live, returned, record }: RosterEntry): boolean =>
       (live || returned) && (areAllAsked || this.#voters.ids.includes(record.id));
-    return this.#probe.ask(roster.all.filter(isAsked), cluster);
+    return this.#probe.beginRound(roster.all.filter(isAsked), cluster);
   }
 
   #stepLease(settings: Settings, time: PlanTime, proposals: ProposalTracker): void {
     const topic = "lease";
     const dueAt = this.#leaseChange.dueAt(settings, time.now);
-    if (!time.hasCome(dueAt) || proposals.isTopicBusy(topic)) return;
+    if (!time.hasPassed(dueAt) || proposals.isTopicBusy(topic)) return;
     const { leaseMs, leaseWaitMs, leaseGoalMs } = settings;
     const expect = { leaseMs, leaseWaitMs, leaseGoalMs };
     proposals.propose({ kind: "step-lease", expect }, { shards: [], nodes: [], topic });

@@ -106,13 +106,13 @@ export class NodeStates {
     const name = memberText(member);
     const since = this.#drainedSince.get(name) ?? time.now;
     this.#drainedSince.set(name, since);
-    return time.hasCome(after(since, giveUpWindowMs));
+    return time.hasPassed(after(since, giveUpWindowMs));
   }
 
   #gaveUpTwice(member: Member, time: PlanTime): boolean {
     const given = this.#givenUp.get(memberText(member));
     if (given === undefined) return false;
-    given.times = given.times.filter((at) => !time.hasCome(after(at, giveUpWindowMs)));
+    given.times = given.times.filter((at) => !time.hasPassed(after(at, giveUpWindowMs)));
     return given.times.length >= 2;
   }
 

@@ -5,7 +5,9 @@ import { earlier, type Instant, never } from "../../base/time.js";
 
 /** The current time for one planning pass. Records the deadlines that the pass waits for. */
 export class PlanTime {
-  /** For recording start times. Test deadlines with `hasCome`, or no planning pass is scheduled. */
+  /**
+   * For recording start times. Test deadlines with `hasPassed`, or no planning pass is scheduled.
+   */
   readonly now: Instant;
   #next: Instant = never;
 
@@ -14,7 +16,7 @@ export class PlanTime {
   }
 
   /** Whether this time has been reached. If not, the leader plans again when it is. */
-  hasCome(moment: Instant): boolean {
+  hasPassed(moment: Instant): boolean {
     if (this.now >= moment) return true;
     // ⚑ plan-wakes-in-time
     this.#next = earlier(this.#next, moment);

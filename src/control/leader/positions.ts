@@ -73,7 +73,7 @@ export class PositionRounds {
   }
 
   /** Returns false if the current round does not await this response ⚑. */
-  answered(from: NodeId, response: PositionResponse): boolean {
+  onResponse(from: NodeId, response: PositionResponse): boolean {
     const round = this.#round;
     if (round === undefined || response.term !== this.#term || response.round !== round.number) {
       return false;
@@ -92,13 +92,16 @@ export class PositionRounds {
 
   /**
    * Whether all candidates have responded or the timeout has passed.
-   * @param isWide the cluster spans regions
+   * @param isMultiRegion the cluster spans regions
    */
-  isOver(time: PlanTime, isWide: boolean): boolean {
+  isOver(time: PlanTime, isMultiRegion: boolean): boolean {
     const round = this.#round;
     if (round === undefined) return false;
-    const waitMs = Math.max(this.#timeouts.now, isWide ? this.#waitMs : positionWaitMs.first);
-    return round.awaited.size === 0 || time.hasCome(after(round.startedAt, waitMs));
+    const waitMs = Math.max(
+      this.#timeouts.now,
+      isMultiRegion ? this.#waitMs : positionWaitMs.first,
+    );
+    return round.awaited.size === 0 || time.hasPassed(after(round.startedAt, waitMs));
   }
 
   /** Ends the round and returns its responses. */

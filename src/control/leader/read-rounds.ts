@@ -11,7 +11,7 @@ const roundsMax = 3;
  * The pause between two rounds, as a fraction of the heartbeat interval: one round confirms all
  * heartbeats that arrived meanwhile, and replaces the Raft heartbeat due by then.
  */
-const apartShare = 3 / 8;
+const intervalFraction = 3 / 8;
 
 /** The rounds of one node. A token is never reused, even in a later leadership. */
 export class LeaseRounds {
@@ -35,7 +35,7 @@ export class LeaseRounds {
   /** The earliest time for another round; `never` until one of those that run has ended. */
   nextAt(heartbeatMs: Duration): Instant {
     if (this.#startedAt.size >= roundsMax) return never;
-    return after(this.#lastStart, heartbeatMs * apartShare);
+    return after(this.#lastStart, heartbeatMs * intervalFraction);
   }
 
   /** Whether no round began for this interval. */

@@ -5,7 +5,7 @@ import { after, type Duration, type Instant } from "../../base/time.js";
 import {
   type ClusterVersion,
   directVersionsSince,
-  type SpokenVersions,
+  type SupportedVersions,
 } from "../../model/cluster-version.js";
 import type { NodeId } from "../../model/ids.js";
 import type { RaiseVersion } from "../commands/command.js";
@@ -20,7 +20,7 @@ export type UpgradeBlocker = {
 
 /** A node's knowledge of another; undefined means no connection. */
 export type SeenNode =
-  | { readonly versions: SpokenVersions; readonly holdsVersion: boolean }
+  | { readonly versions: SupportedVersions; readonly holdsVersion: boolean }
   | undefined;
 
 export type UpgradeFacts = {

@@ -27,7 +27,7 @@ export function spreadProblem(
     }
   }
   // With two regions, one always has a majority, and it must be the home region.
-  const isPair = isOfTwo(nodes);
+  const isPair = hasAtMostTwoRegions(nodes);
   const alone = [...counts].find(([region, count]) => {
     return count >= majority && !(isPair && region === home);
   });
@@ -45,17 +45,17 @@ export function nextSwap(
 ): VoteSwap | undefined {
   const { home } = settings;
   if (spreadProblem(nodes, home, voters) === undefined) return undefined;
-  const isPair = isOfTwo(nodes);
-  const faultWith = (ids: readonly NodeId[]) => faultOf(countsOf(nodes, ids), home, isPair);
-  const present = faultWith(voters);
-  const able = oneOfEachRegion(
+  const isPair = hasAtMostTwoRegions(nodes);
+  const deviationWith = (ids: readonly NodeId[]) => deviationOf(countsOf(nodes, ids), home, isPair);
+  const present = deviationWith(voters);
+  const eligible = oneOfEachRegion(
     nodes,
     candidates.filter((id) => nodes.get(id)?.state === "ACTIVE" && !voters.includes(id)),
   );
   let best: { readonly swap: VoteSwap; readonly fault: number } | undefined;
   for (const remove of voters) {
-    for (const add of able) {
-      const fault = faultWith([...voters.filter((id) => id !== remove), add]);
+    for (const add of eligible) {
+      const fault = deviationWith([...voters.filter((id) => id !== remove), add]);
       if (fault < (best?.fault ?? present)) best = { swap: { add, remove }, fault };
     }
   }
@@ -77,7 +77,7 @@ function oneOfEachRegion(nodes: Nodes, ids: readonly NodeId[]): readonly NodeId[
  * @param counts votes by region
  * @param isPair whether there are only two regions
  */
-function faultOf(counts: ReadonlyMap<string, number>, home: string, isPair: boolean): number {
+function deviationOf(counts: ReadonlyMap<string, number>, home: string, isPair: boolean): number {
   const votes = [...counts.values()].reduce((sum, count) => sum + count, 0);
   const majority = Math.floor(votes / 2) + 1;
   const atHome = counts.get(home) ?? 0;
@@ -99,7 +99,7 @@ function countsOf(nodes: Nodes, voters: readonly NodeId[]): Map<string, number> 
 }
 
 /** Whether all nodes are in two regions, or in one. */
-function isOfTwo(nodes: Nodes): boolean {
+function hasAtMostTwoRegions(nodes: Nodes): boolean {
   const regions = new Set<string>();
   for (const { region, state } of nodes.values()) if (state !== "GONE") regions.add(region);
   return regions.size < 3;

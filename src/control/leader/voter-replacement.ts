@@ -17,7 +17,7 @@ export type VoterInput = {
   /** Voters that are stopping, if the remaining voters would not form a majority. */
   readonly leaving: readonly NodeId[];
   /** Responsive non-voters that are caught up. */
-  readonly able: readonly NodeId[];
+  readonly eligible: readonly NodeId[];
 };
 
 /** A change of voters. */
@@ -26,13 +26,13 @@ export type VoterStep = { readonly add: readonly NodeId[]; readonly remove: read
 /** Returns the next voter change, or undefined if none would help. */
 export function nextVoterStep(
   state: Pick<ControlState, "nodes">,
-  { voters, gone, wiped, leaving, able }: VoterInput,
+  { voters, gone, wiped, leaving, eligible }: VoterInput,
 ): VoterStep | undefined {
   const lost = [...wiped, ...gone, ...leaving];
   const [first] = lost;
   if (first === undefined) return undefined;
   const staying = voters.filter((id) => !lost.includes(id));
-  const [successor] = bySpread(state, staying, able);
+  const [successor] = bySpread(state, staying, eligible);
   // ⚑ gone-vote-passes-on
   if (successor !== undefined) return { add: [successor], remove: [first] };
   // A wiped voter does not count. It regains its vote once it has the log.

@@ -43,8 +43,8 @@ export function nextVoters(
     spreadProblem(state.nodes, state.settings.home, ids) === undefined;
   // Three voters in three regions survive the loss of any region. Five with three in one region do
   // not.
-  const spoils = voters.length > 1 && isSpread(voters) && !isSpread([...voters, ...chosen]);
-  return spoils ? [] : chosen;
+  const breaksSpread = voters.length > 1 && isSpread(voters) && !isSpread([...voters, ...chosen]);
+  return breaksSpread ? [] : chosen;
 }
 
 /**
@@ -60,16 +60,16 @@ export function nextZoneSwap(
   leader: NodeId,
 ): VoteSwap | undefined {
   const placed = voters.flatMap((id) => nodes.get(id) ?? []);
-  const able = candidates.flatMap((id) => nodes.get(id) ?? []);
+  const eligible = candidates.flatMap((id) => nodes.get(id) ?? []);
   let best: { readonly swap: VoteSwap; readonly gain: number } | undefined;
   for (const voter of placed.toSorted(
     (a, b) => Number(a.id === leader) - Number(b.id === leader),
   )) {
     const others = placed.filter((one) => one !== voter);
-    const present = crowdAt(voter, others);
-    for (const node of able) {
+    const present = colocationAt(voter, others);
+    for (const node of eligible) {
       if (node.state !== "ACTIVE" || node.region !== voter.region) continue;
-      const gain = present - crowdAt(node, others);
+      const gain = present - colocationAt(node, others);
       if (gain > (best?.gain ?? 0)) best = { swap: { add: node.id, remove: voter.id }, gain };
     }
   }
@@ -80,11 +80,11 @@ function leastCrowded(
   nodes: readonly NodeRecord[],
   placed: readonly NodeRecord[],
 ): NodeRecord | undefined {
-  return nodes.toSorted((a, b) => crowdAt(a, placed) - crowdAt(b, placed))[0];
+  return nodes.toSorted((a, b) => colocationAt(a, placed) - colocationAt(b, placed))[0];
 }
 
 /** Ranks a node by the number of voters in its region, then in its zone, then on its machine. */
-function crowdAt(node: NodeRecord, placed: readonly NodeRecord[]): number {
+function colocationAt(node: NodeRecord, placed: readonly NodeRecord[]): number {
   const inRegion = placed.filter((one) => one.region === node.region);
   const inZone = inRegion.filter((one) => one.zone === node.zone);
   const onMachine = inRegion.filter((one) => machineOf(one) === machineOf(node));

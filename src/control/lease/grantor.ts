@@ -15,7 +15,7 @@ type LeaseRecord = {
   /** The greatest heartbeat this leader confirmed, 0 if none. */
   confirmedSeq: number;
   /** The first confirmed heartbeat that the process has not acknowledged, 0 if none. */
-  unheardSeq: number;
+  unackedSeq: number;
   /** Index of the entry that fenced it, 0 if none; its `appliedIndex` shows whether it knows. */
   fencedAt: number;
   /** When every lease granted by this leader has ended. */
@@ -45,17 +45,17 @@ export class LeaseGrantor {
   readonly #frozen = new Set<string>();
 
   /** Returns false if a newer heartbeat of that process arrived before. */
-  arrived(heartbeat: Heartbeat): boolean {
+  onHeartbeat(heartbeat: Heartbeat): boolean {
     const member = { node: heartbeat.node, incarnation: heartbeat.incarnation };
     const name = memberText(member);
     const record = this.#records.get(name);
     if (record === undefined) {
-      const nothing = { confirmedSeq: 0, unheardSeq: 0, fencedAt: 0, leaseEnd: longAgo };
+      const nothing = { confirmedSeq: 0, unackedSeq: 0, fencedAt: 0, leaseEnd: longAgo };
       this.#records.set(name, { member, heartbeat, ...nothing });
     } else {
       if (heartbeat.heartbeatSeq <= record.heartbeat.heartbeatSeq) return false;
       record.heartbeat = heartbeat;
-      if (heartbeat.heardSeq >= record.unheardSeq) record.unheardSeq = 0;
+      if (heartbeat.heardSeq >= record.unackedSeq) record.unackedSeq = 0;
     }
     this.#awaiting.set(name, heartbeat);
     return true;
@@ -75,7 +75,7 @@ export class LeaseGrantor {
   /**
    * Confirms a heartbeat without a round, since its sender proves that this node was still leader.
    */
-  proved(heartbeat: Heartbeat, index: number): void {
+  confirmWithoutRound(heartbeat: Heartbeat, index: number): void {
     this.#awaiting.delete(memberText(heartbeat));
     this.#rounds.set(heartbeat, { heartbeats: [heartbeat], index });
   }
@@ -107,7 +107,7 @@ export class LeaseGrantor {
   }
 
   /**
-   * Stops all confirmations to this process until `thaw`, including those that await a round ⚑.
+   * Stops all confirmations to this process until `unfreeze`, including those that await a round ⚑.
    * Returns false if they were stopped already.
    */
   freeze(member: Member): boolean {
@@ -121,7 +121,7 @@ export class LeaseGrantor {
    * Ends a freeze. Call this once the fencing entry was applied, or if none is or will be proposed.
    * Returns false if there was no freeze.
    */
-  thaw(member: Member): boolean {
+  unfreeze(member: Member): boolean {
     return this.#frozen.delete(memberText(member));
   }
 
@@ -154,14 +154,14 @@ export class LeaseGrantor {
   isInContact(member: Member): boolean {
     const record = this.#records.get(memberText(member));
     if (record === undefined) return false;
-    return record.unheardSeq === 0 && record.heartbeat.appliedIndex >= record.fencedAt;
+    return record.unackedSeq === 0 && record.heartbeat.appliedIndex >= record.fencedAt;
   }
 
   /** The entry at `index` fenced the process: it gets no leases, but must learn of the fence. */
   fenced(member: Member, index: number): void {
     const record = this.#records.get(memberText(member));
     if (record === undefined) return;
-    record.unheardSeq = 0;
+    record.unackedSeq = 0;
     // ⚑ fenced-while-deaf
     record.fencedAt = index;
   }
@@ -188,7 +188,7 @@ export class LeaseGrantor {
     if (heartbeat.heartbeatSeq <= record.heartbeat.gaveUpThrough) return undefined;
     record.confirmedSeq = Math.max(record.confirmedSeq, heartbeat.heartbeatSeq);
     // ⚑ deaf-is-noted
-    if (record.unheardSeq === 0) record.unheardSeq = heartbeat.heartbeatSeq;
+    if (record.unackedSeq === 0) record.unackedSeq = heartbeat.heartbeatSeq;
     // ⚑ grants-are-counted
     record.leaseEnd = later(record.leaseEnd, after(now, fullLease(state.settings)));
     return {

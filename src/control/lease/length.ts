@@ -7,7 +7,7 @@ import { after, type Duration, type Instant, longAgo, never } from "../../base/t
 import { fullLease, type Settings, settingsForLease } from "../../model/settings.js";
 
 /** The settings after a request to change the lease duration. */
-export function askedForLease(settings: Settings, goal: Duration): Settings {
+export function withLeaseGoal(settings: Settings, goal: Duration): Settings {
   const request = { ...settings, leaseGoalMs: goal };
   // ⚑ longer-lease-is-awaited-first
   if (goal > settings.leaseWaitMs) return { ...request, leaseWaitMs: goal };
@@ -15,7 +15,7 @@ export function askedForLease(settings: Settings, goal: Duration): Settings {
 }
 
 /**
- * Like {@link askedForLease}, but also extends the replica timeouts as much as the lease.
+ * Like {@link withLeaseGoal}, but also extends the replica timeouts as much as the lease.
  * @param baseMs the usual lease while it is extended for a slow machine; otherwise undefined
  */
 export function withAdaptiveLease(
@@ -26,7 +26,7 @@ export function withAdaptiveLease(
   const { leaseMs, leaseGoalMs = leaseMs, leaseUsualMs = leaseGoalMs } = settings;
   const inSyncTimeoutMs =
     ((settings.inSyncTimeoutMs * leaseUsualMs) / leaseGoalMs) * (goal / (baseMs ?? goal));
-  return askedForLease({ ...settings, inSyncTimeoutMs, leaseUsualMs: baseMs }, goal);
+  return withLeaseGoal({ ...settings, inSyncTimeoutMs, leaseUsualMs: baseMs }, goal);
 }
 
 /** The settings after the next step; unchanged if no change is in progress. */

@@ -9,13 +9,13 @@ const lagsMin = 8;
 /**
  * An extended lease covers this many lags: the next burst may be worse, and each change is slow.
  */
-const lagsAimed = 12;
+const lagsTarget = 12;
 /** The maximum number of doublings of the usual lease. */
 const doublingsMax = 3;
 /** A single pause is ignored; two within this period count. */
 const recentMs: Duration = 10_000;
 /** Leases are shortened again after this long without lag. */
-const calmMs: Duration = 60_000;
+const cooldownMs: Duration = 60_000;
 
 type Second = { readonly from: Instant; lateMs: Duration };
 
@@ -39,7 +39,7 @@ export class Slowness {
       last.lateMs = Math.max(last.lateMs, lateMs);
       return;
     }
-    this.#seconds = this.#seconds.filter(({ from }) => now < after(from, calmMs));
+    this.#seconds = this.#seconds.filter(({ from }) => now < after(from, cooldownMs));
     this.#seconds.push({ from: now, lateMs });
   }
 
@@ -51,8 +51,8 @@ export class Slowness {
     if (leaseGoalMs !== undefined) return undefined;
     const needed = this.#leaseFor(normal, now, recentMs);
     if (needed > present) return { leaseMs: needed, leaseUsualMs: normal };
-    const isWatched = now >= after(this.#since, calmMs);
-    const enough = isWatched ? this.#leaseFor(normal, now, calmMs) : present;
+    const isWatched = now >= after(this.#since, cooldownMs);
+    const enough = isWatched ? this.#leaseFor(normal, now, cooldownMs) : present;
     if (enough >= present) return undefined;
     return { leaseMs: enough, leaseUsualMs: enough === normal ? undefined : normal };
   }
@@ -66,7 +66,7 @@ export class Slowness {
     const lateMs = delays[1] ?? 0;
     let leaseMs = normal;
     if (leaseMs >= lateMs * lagsMin) return leaseMs;
-    for (let i = 0; i < doublingsMax && leaseMs < lateMs * lagsAimed; i++) leaseMs *= 2;
+    for (let i = 0; i < doublingsMax && leaseMs < lateMs * lagsTarget; i++) leaseMs *= 2;
     return leaseMs;
   }
 }

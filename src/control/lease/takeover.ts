@@ -30,12 +30,12 @@ export class TakeoverWaits {
    * previous epoch, no other node served in between, and its own wait continues: an aborted
    * handover or a resumption neither extends nor shortens it ⚑. A clean takeover needs no wait.
    */
-  learned(shard: TakenOver, now: Instant): void {
+  begin(shard: TakenOver, now: Instant): void {
     const before = this.#waits.get(shard.id);
     if (before !== undefined && before.epoch >= shard.epoch) return;
     const { epoch, ordinal } = shard;
-    const goesOn = before !== undefined && before.ordinal + 1 === ordinal;
-    const until = goesOn ? before.until : this.#ownWait(shard.takeover, now);
+    const continues = before !== undefined && before.ordinal + 1 === ordinal;
+    const until = continues ? before.until : this.#ownWait(shard.takeover, now);
     this.#waits.set(shard.id, { epoch, ordinal, until });
   }
 

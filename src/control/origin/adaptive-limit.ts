@@ -10,9 +10,9 @@ const baselineLoads = 300;
 const tolerance = 1.5;
 /** The largest single decrease of the limit, and the smoothing factor per step. */
 const minGradient = 0.5;
-const stepPart = 0.2;
+const smoothing = 0.2;
 /** The limit also falls by this factor when a load fails. */
-const afterFailure = 0.9;
+const failureFactor = 0.9;
 
 type Bounds = { readonly granted: number; readonly ceiling: number };
 
@@ -32,7 +32,7 @@ export class AdaptiveLimit {
    * @param bounds.granted the number of permits held
    * @param bounds.ceiling the upper bound of the limit
    */
-  worked(tookMs: Duration, running: number, { granted, ceiling }: Bounds): void {
+  succeeded(tookMs: Duration, running: number, { granted, ceiling }: Bounds): void {
     const present = Math.max(1, Math.min(this.#limit, granted));
     this.#loads = Math.min(this.#loads + 1, baselineLoads);
     this.#baselineMs += (tookMs - this.#baselineMs) / this.#loads;
@@ -42,11 +42,11 @@ export class AdaptiveLimit {
     // A limit that is never reached gives no evidence for raising it.
     if (gradient === 1 && running < present / 2) return;
     const next = present * Math.max(minGradient, gradient) + Math.sqrt(present);
-    const limit = present + (next - present) * stepPart;
+    const limit = present + (next - present) * smoothing;
     this.#limit = Math.max(1, Math.min(ceiling, limit));
   }
 
   failed(granted: number): void {
-    this.#limit = Math.max(1, Math.min(this.#limit, granted) * afterFailure);
+    this.#limit = Math.max(1, Math.min(this.#limit, granted) * failureFactor);
   }
 }

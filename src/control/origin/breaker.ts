@@ -6,9 +6,9 @@ import { after, type Duration, type Instant, longAgo } from "../../base/time.js"
 import type { KeyAddress } from "./key-address.js";
 
 /** Outcomes of loads within one window. */
-type Counts = { worked: number; failed: number; readonly failedKeys: Set<KeyAddress> };
+type Counts = { succeeded: number; failed: number; readonly failedKeys: Set<KeyAddress> };
 
-const noCounts = (): Counts => ({ worked: 0, failed: 0, failedKeys: new Set() });
+const noCounts = (): Counts => ({ succeeded: 0, failed: 0, failedKeys: new Set() });
 
 const windowMs: Duration = 2000;
 /** With fewer failures, or if only these few keys fail, the origin itself counts as healthy. */
@@ -16,7 +16,7 @@ const failuresMin = 8;
 const failedKeysMin = 4;
 /** The number of trial loads after each backoff, and how many must succeed. */
 const trials = 3;
-const workingMin = 2;
+const successesMin = 2;
 
 export class Breaker {
   readonly #random: Random;
@@ -27,7 +27,7 @@ export class Breaker {
   #backoffUntil: Instant | undefined;
   /** The trial loads that may still start before the next backoff. */
   #trialsLeft = 0;
-  #worked = 0;
+  #successes = 0;
 
   constructor(random: Random) {
     this.#random = random;
@@ -52,10 +52,10 @@ export class Breaker {
     if (this.#trialsLeft > 0) this.#trialsLeft--;
   }
 
-  worked(now: Instant): void {
+  succeeded(now: Instant): void {
     this.#rotateWindow(now);
-    this.#present.worked++;
-    if (this.#backoffUntil === undefined || ++this.#worked < workingMin) return;
+    this.#present.succeeded++;
+    if (this.#backoffUntil === undefined || ++this.#successes < successesMin) return;
     this.#backoffUntil = undefined;
     this.#trialsLeft = 0;
     this.#last = noCounts();
@@ -76,10 +76,10 @@ export class Breaker {
     this.#present.failed++;
     if (failedKeys.size < failedKeysMin) failedKeys.add(address);
     if (this.#backoffUntil !== undefined) {
-      this.#worked = 0;
+      this.#successes = 0;
       return;
     }
-    const worked = this.#last.worked + this.#present.worked;
+    const worked = this.#last.succeeded + this.#present.succeeded;
     const failed = this.#last.failed + this.#present.failed;
     const keys = new Set([...this.#last.failedKeys, ...failedKeys]).size;
     if (pct === 0 || failed < failuresMin || keys < failedKeysMin) return;
@@ -87,7 +87,7 @@ export class Breaker {
   }
 
   #open(backoffMs: Duration, now: Instant): void {
-    this.#worked = 0;
+    this.#successes = 0;
     this.#backoffUntil = after(now, backoffMs * (0.75 + this.#random.float() / 2));
   }
 

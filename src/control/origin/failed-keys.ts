@@ -24,7 +24,7 @@ export class FailedKeys {
     return this.#backoffs.get(address)?.until ?? longAgo;
   }
 
-  worked(address: KeyAddress): void {
+  succeeded(address: KeyAddress): void {
     this.#backoffs.delete(address);
   }
 

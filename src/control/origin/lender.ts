@@ -9,17 +9,17 @@ import { type Member, memberText } from "../../model/shard-map.js";
 import type { Heartbeat, OriginGrant } from "../lease/message.js";
 import type { ControlState } from "../state/control-state.js";
 import { isEligible } from "../state/registry.js";
-import { Loans } from "./loans.js";
+import { PermitLedger } from "./loans.js";
 import { permitsOf } from "./shares.js";
 
 type Namespace = {
-  readonly loans: Loans;
+  readonly loans: PermitLedger;
   /** The longest load timeout under the current or an earlier setting. */
   longestMs: Duration;
 };
 
 /** Grants permits during one leader term. */
-export class PermitLender {
+export class PermitGrantor {
   readonly #namespaces = new Map<NamespaceId, Namespace>();
   readonly #members = new Map<string, Member>();
 
@@ -103,7 +103,7 @@ export class PermitLender {
   #open(id: NamespaceId, config: NamespaceConfig, unknownUntil: Instant): void {
     const total = permitsOf(config);
     if (total === 0) return;
-    const loans = new Loans(total, unknownUntil);
+    const loans = new PermitLedger(total, unknownUntil);
     this.#namespaces.set(id, { loans, longestMs: config.originTimeoutMs });
   }
 }

@@ -10,14 +10,14 @@ import { fairShares } from "./shares.js";
 type Sent = { readonly seq: number; readonly permits: number; readonly lost: number };
 
 /** The permits of one process. */
-type Loan = {
+type Allocation = {
   report: Pick<OriginReport, "held" | "wanted">;
   /** The last confirmation that the node received, and all later ones, oldest first. */
   sent: Sent[];
   /** The most permits that the node may hold, whichever confirmations arrive. */
   held: number;
   /** The number of lost permits that the process has acknowledged. */
-  knows: number;
+  knownLost: number;
   /** The last rotation in which it received a contended permit. */
   turn: number;
 };
@@ -35,20 +35,20 @@ export type ReceivedReport = {
 };
 
 /** If permits do not suffice for all nodes that want one, they rotate this often. */
-const turnMs: Duration = 1000;
+const rotationMs: Duration = 1000;
 /** Confirmations remembered for each process. The oldest ones are merged. */
 const sentMax = 16;
 
-export class Loans {
+export class PermitLedger {
   /** All permits of the budget. */
   total: number;
   /** The time until which loads permitted by an earlier leader may run; `longAgo` if none. */
   readonly #unknownUntil: Instant;
-  readonly #loans = new Map<string, Loan>();
+  readonly #allocations = new Map<string, Allocation>();
   /** The sum of all `held`. */
   #held = 0;
   /** The allocations of dead processes. */
-  readonly #ended = new Map<string, { readonly loan: Loan; readonly until: Instant }>();
+  readonly #ended = new Map<string, { readonly allocation: Allocation; readonly until: Instant }>();
   /** The permits that earlier leaders had lost. */
   #inherited: LostPermits = { permits: 0, until: longAgo };
   /** The permits that processes had when this leader received their first reports. */
@@ -65,30 +65,31 @@ export class Loans {
 
   /** The processes that have permits. */
   get members(): readonly string[] {
-    return [...this.#loans.keys()];
+    return [...this.#allocations.keys()];
   }
 
   /** @param nodes how many nodes the cluster has */
   onReport(member: string, { report, heardSeq, lost }: ReceivedReport, nodes: number): void {
-    const loan = this.#loans.get(member) ?? this.#addMember(member, report, lost);
-    loan.report = report;
-    loan.knows = loan.sent.findLast(({ seq }) => seq <= heardSeq)?.lost ?? loan.knows;
-    loan.sent = loan.sent.filter(({ seq }) => seq >= heardSeq);
-    this.#weigh(loan);
+    const allocation = this.#allocations.get(member) ?? this.#addMember(member, report, lost);
+    allocation.report = report;
+    allocation.knownLost =
+      allocation.sent.findLast(({ seq }) => seq <= heardSeq)?.lost ?? allocation.knownLost;
+    allocation.sent = allocation.sent.filter(({ seq }) => seq >= heardSeq);
+    this.#weigh(allocation);
     // Require a majority, which intersects that of every later leader.
-    if (this.#loans.size * 2 <= nodes) return;
-    const min = Math.min(...[...this.#loans.values()].map(({ knows }) => knows));
+    if (this.#allocations.size * 2 <= nodes) return;
+    const min = Math.min(...[...this.#allocations.values()].map(({ knownLost }) => knownLost));
     this.#lostRecorded = Math.max(this.#lostRecorded, min);
   }
 
   /** Marks a process as dead or presumed dead. Its loads may run up to `until`. */
   ended(member: string, until: Instant): void {
-    const loan = this.#loans.get(member);
-    if (loan === undefined) return;
-    this.#loans.delete(member);
-    this.#held -= loan.held;
+    const allocation = this.#allocations.get(member);
+    if (allocation === undefined) return;
+    this.#allocations.delete(member);
+    this.#held -= allocation.held;
     // ⚑ lost-loads-count
-    this.#ended.set(member, { loan, until });
+    this.#ended.set(member, { allocation, until });
   }
 
   /** The permits to confirm with a heartbeat; undefined if the process reported none. */
@@ -97,36 +98,36 @@ export class Loans {
     seq: number,
     now: Instant,
   ): { readonly permits: number; readonly lost: LostPermits } | undefined {
-    const loan = this.#loans.get(member);
-    if (loan === undefined) return undefined;
+    const allocation = this.#allocations.get(member);
+    if (allocation === undefined) return undefined;
     const lost = this.#lostAt(now);
     const room = this.#room(lost.permits);
     // ⚑ lent-permits-are-gone
-    const free = room - (this.#held - loan.held);
+    const free = room - (this.#held - allocation.held);
     const permits = Math.max(0, Math.min(this.#shareOf(member, room, now), free));
-    loan.sent.push({ seq, permits, lost: lost.permits });
-    const [oldest, next] = loan.sent;
-    if (loan.sent.length > sentMax && oldest !== undefined && next !== undefined) {
+    allocation.sent.push({ seq, permits, lost: lost.permits });
+    const [oldest, next] = allocation.sent;
+    if (allocation.sent.length > sentMax && oldest !== undefined && next !== undefined) {
       const max = Math.max(oldest.permits, next.permits);
       const min = Math.min(oldest.lost, next.lost);
-      loan.sent.splice(0, 2, { seq: next.seq, permits: max, lost: min });
+      allocation.sent.splice(0, 2, { seq: next.seq, permits: max, lost: min });
     }
-    this.#weigh(loan);
+    this.#weigh(allocation);
     return { permits, lost };
   }
 
-  #addMember(member: string, report: Loan["report"], lost: LostPermits): Loan {
-    const returned = this.#ended.get(member)?.loan;
-    const loan = returned ?? { report, sent: [], held: 0, knows: 0, turn: 0 };
+  #addMember(member: string, report: Allocation["report"], lost: LostPermits): Allocation {
+    const returned = this.#ended.get(member)?.allocation;
+    const allocation = returned ?? { report, sent: [], held: 0, knownLost: 0, turn: 0 };
     this.#ended.delete(member);
-    this.#loans.set(member, loan);
+    this.#allocations.set(member, allocation);
     if (returned === undefined) {
       this.#permitsAtFirst += report.held;
       // Every process echoes the same count, as of different times.
       const permits = Math.max(lost.permits, this.#inherited.permits);
       this.#inherited = { permits, until: later(lost.until, this.#inherited.until) };
-    } else this.#held += loan.held;
-    return loan;
+    } else this.#held += allocation.held;
+    return allocation;
   }
 
   /**
@@ -144,9 +145,9 @@ export class Loans {
 
   #lostAt(now: Instant): LostPermits {
     const lost: LostPermits[] = [this.#inherited];
-    for (const [member, { loan, until }] of this.#ended) {
+    for (const [member, { allocation, until }] of this.#ended) {
       if (until <= now) this.#ended.delete(member);
-      else lost.push({ permits: loan.held, until });
+      else lost.push({ permits: allocation.held, until });
     }
     // All permits are always granted to some process. So those not reported to a new leader belong
     // to dead processes.
@@ -165,10 +166,10 @@ export class Loans {
     return { permits, until };
   }
 
-  #weigh(loan: Loan): void {
-    const held = Math.max(loan.report.held, ...loan.sent.map(({ permits }) => permits));
-    this.#held += held - loan.held;
-    loan.held = held;
+  #weigh(allocation: Allocation): void {
+    const held = Math.max(allocation.report.held, ...allocation.sent.map(({ permits }) => permits));
+    this.#held += held - allocation.held;
+    allocation.held = held;
   }
 
   #shareOf(member: string, room: number, now: Instant): number {
@@ -178,10 +179,12 @@ export class Loans {
   }
 
   #share(room: number, now: Instant): void {
-    const turn = Math.floor(now / turnMs);
-    const entries = [...this.#loans].sort(([a], [b]) => (a < b ? -1 : 1));
+    const turn = Math.floor(now / rotationMs);
+    const entries = [...this.#allocations].sort(([a], [b]) => (a < b ? -1 : 1));
     // A process keeps its current turn. The rest are ranked by longest wait.
-    const ranks = entries.map(([, loan]) => (loan.turn === turn ? longAgo : loan.turn));
+    const ranks = entries.map(([, allocation]) =>
+      allocation.turn === turn ? longAgo : allocation.turn,
+    );
     const order = [...ranks.keys()].sort((a, b) => {
       const [one = 0, other = 0] = [ranks[a], ranks[b]];
       return one === other ? a - b : one - other;
@@ -194,7 +197,7 @@ export class Loans {
     this.#shares = new Map(entries.map(([member], at) => [member, shares[at] ?? 0]));
   }
 
-  #favour(loan: Loan | undefined, turn: number): void {
-    if (loan !== undefined) loan.turn = turn;
+  #favour(allocation: Allocation | undefined, turn: number): void {
+    if (allocation !== undefined) allocation.turn = turn;
   }
 }

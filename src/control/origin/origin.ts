@@ -21,7 +21,7 @@ type Load = { readonly address: KeyAddress; startedAt: Instant; until: Instant }
 export type LoadEnd = "worked" | "failed" | "unused";
 
 /** The burst size, as a fraction of one second's loads. */
-const burstPart = 0.1;
+const burstFraction = 0.1;
 /** The number of loads in the average duration. */
 const averagedLoads = 50;
 
@@ -113,7 +113,7 @@ export class Origin {
   }
 
   /** Records that the caller has just been granted its load, with the deadline `until`. */
-  announced(load: string, until: Instant, now: Instant): void {
+  onDelivered(load: string, until: Instant, now: Instant): void {
     const begun = this.#loads.get(load);
     if (begun === undefined) return;
     begun.startedAt = now;
@@ -130,10 +130,10 @@ export class Origin {
     const { originBreakerPct: pct, originRestMs: backoffMs, originAdaptive } = this.#config;
     if (how === "worked") {
       const tookMs = now - startedAt;
-      this.#failedKeys.worked(address);
-      this.#breaker.worked(now);
+      this.#failedKeys.succeeded(address);
+      this.#breaker.succeeded(now);
       const bounds = { granted: this.#granted, ceiling: this.#total() };
-      if (originAdaptive) this.#adaptive.worked(tookMs, running, bounds);
+      if (originAdaptive) this.#adaptive.succeeded(tookMs, running, bounds);
       this.#measured = Math.min(this.#measured + 1, averagedLoads);
       this.#loadMs += (tookMs - this.#loadMs) / this.#measured;
     } else if (how === "failed") {
@@ -200,6 +200,6 @@ export class Origin {
 
   #changeRate(now: Instant): void {
     const perSecond = (this.#config.originRate * this.#granted) / this.#total();
-    this.#rate.change(perSecond, perSecond * burstPart, now);
+    this.#rate.change(perSecond, perSecond * burstFraction, now);
   }
 }

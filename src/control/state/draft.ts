@@ -98,7 +98,7 @@ export class Draft {
     return this.#state.losses;
   }
 
-  foundCluster(initial: InitialState): void {
+  bootstrapCluster(initial: InitialState): void {
     this.#change(initial);
     this.#mapChanged = true;
   }

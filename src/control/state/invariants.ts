@@ -20,13 +20,13 @@ import { handOverOf, isInProgress } from "./operation.js";
 import { isCurrent } from "./registry.js";
 
 /** Describes the first violated invariant; undefined if all hold. */
-type Broken = string | undefined;
+type Violation = string | undefined;
 
 /**
  * Whether `after` may follow `before`, by one command or by several. Records that are the same
  * objects in both count as checked.
  */
-export function brokenInvariant(before: ControlState, after: ControlState): Broken {
+export function brokenInvariant(before: ControlState, after: ControlState): Violation {
   return (
     brokenCounters(before, after) ??
     brokenShards(before, after) ??
@@ -40,7 +40,7 @@ export function brokenInvariant(before: ControlState, after: ControlState): Brok
 }
 
 /** Checks a state without its history, for instance one read from a snapshot. */
-export function brokenState(state: ControlState): Broken {
+export function brokenState(state: ControlState): Violation {
   for (const shard of state.shards) {
     const broken = brokenShard(state, shard);
     if (broken !== undefined) return broken;
@@ -54,7 +54,7 @@ export function brokenState(state: ControlState): Broken {
 }
 
 /** Leases are never longer than the wait for their end. */
-function brokenSettings({ settings }: ControlState): Broken {
+function brokenSettings({ settings }: ControlState): Violation {
   const { leaseMs, leaseWaitMs, leaseGoalMs = leaseMs } = settings;
   if (leaseMs > leaseWaitMs) return "I7: the lease duration exceeds the failover wait";
   return leaseMs <= leaseGoalMs && leaseGoalMs <= leaseWaitMs
@@ -62,7 +62,7 @@ function brokenSettings({ settings }: ControlState): Broken {
     : "the target lease duration is inconsistent with the current lease settings";
 }
 
-function brokenCounters(before: ControlState, after: ControlState): Broken {
+function brokenCounters(before: ControlState, after: ControlState): Violation {
   if (after.appliedIndex < before.appliedIndex) return "I5: appliedIndex fell";
   if (after.mapVersion < before.mapVersion) return "mapVersion fell";
   if (after.mapVersion > after.appliedIndex) return "mapVersion is ahead of appliedIndex";
@@ -77,7 +77,7 @@ function brokenCounters(before: ControlState, after: ControlState): Broken {
   return undefined;
 }
 
-function brokenShards(before: ControlState, after: ControlState): Broken {
+function brokenShards(before: ControlState, after: ControlState): Violation {
   if (after.shards === before.shards && after.nodes === before.nodes) return undefined;
   const hasMerged = () => lastRenumbering(after.shards) > before.appliedIndex;
   if (before.shards.length > after.shards.length && !hasMerged()) return "a shard vanished";
@@ -97,7 +97,7 @@ function brokenShards(before: ControlState, after: ControlState): Broken {
 /**
  * The sets of one shard: in-sync members have replicas, no node appears twice, none is stale (I15).
  */
-function brokenShard(state: ControlState, shard: Shard): Broken {
+function brokenShard(state: ControlState, shard: Shard): Violation {
   const replicas = replicasOf(shard);
   const holders = holdersOf(shard);
   const nodes = new Set(holders.map((member) => member.node));
@@ -125,7 +125,11 @@ function brokenShard(state: ControlState, shard: Shard): Broken {
 }
 
 /** I6: epochs only grow, and (shard, epoch) has one primary. */
-function brokenStep(before: Shard, after: Shard, index: { before: number; after: number }): Broken {
+function brokenStep(
+  before: Shard,
+  after: Shard,
+  index: { before: number; after: number },
+): Violation {
   const fresh = (version: number) => version > index.before && version <= index.after;
   if (!fresh(after.configVersion)) return "it changed without a new configVersion";
   const isSame = !isReplaced(before.epoch, after);
@@ -143,7 +147,7 @@ function brokenStep(before: Shard, after: Shard, index: { before: number; after:
 }
 
 /** I12: the ranges partition the slots. */
-function brokenSlots(before: readonly Shard[], after: readonly Shard[]): Broken {
+function brokenSlots(before: readonly Shard[], after: readonly Shard[]): Violation {
   if (after === before || after.length === 0) return undefined;
   const same = after.every((shard, id) => shard.slots === before[id]?.slots);
   if (same && after.length === before.length) return undefined;
@@ -155,14 +159,14 @@ function brokenSlots(before: readonly Shard[], after: readonly Shard[]): Broken 
   return next === slotCount ? undefined : `I12: the shards end at slot ${next - 1}`;
 }
 
-function brokenOperations(before: ControlState, after: ControlState): Broken {
+function brokenOperations(before: ControlState, after: ControlState): Violation {
   const isSame = after.operations === before.operations;
   if (after.shards === before.shards && isSame) return undefined;
   return (isSame ? undefined : brokenUnderWay(after)) ?? brokenPending(after);
 }
 
 /** Three places record whether an operation has ended; they must agree. */
-function brokenUnderWay({ operations, underWay }: ControlState): Broken {
+function brokenUnderWay({ operations, underWay }: ControlState): Violation {
   let open = 0;
   for (const operation of operations.values()) {
     const { id, phase } = operation;
@@ -178,7 +182,7 @@ function brokenUnderWay({ operations, underWay }: ControlState): Broken {
 }
 
 /** Handovers and their shards must refer to each other, and a shard has one move at a time. */
-function brokenPending(state: ControlState): Broken {
+function brokenPending(state: ControlState): Violation {
   let pending = 0;
   for (const shard of state.shards) {
     if (shard.pendingOp === undefined) continue;
@@ -214,7 +218,7 @@ function brokenPending(state: ControlState): Broken {
   return pending === 0 ? undefined : "no shard refers to a running operation";
 }
 
-function brokenNamespaces(before: ControlState, after: ControlState): Broken {
+function brokenNamespaces(before: ControlState, after: ControlState): Violation {
   if (after.namespaces === before.namespaces) return undefined;
   const usedIds = Math.max(before.appliedIndex, before.namespaceIdFloor);
   const newIds = new Set<number>();
@@ -241,7 +245,7 @@ function brokenNamespaces(before: ControlState, after: ControlState): Broken {
   return undefined;
 }
 
-function brokenNodes(before: ControlState, after: ControlState): Broken {
+function brokenNodes(before: ControlState, after: ControlState): Violation {
   if (after.nodes === before.nodes) return undefined;
   for (const [id, earlier] of before.nodes) {
     const node = after.nodes.get(id);
@@ -251,7 +255,7 @@ function brokenNodes(before: ControlState, after: ControlState): Broken {
   return undefined;
 }
 
-function brokenBounds(state: ControlState): Broken {
+function brokenBounds(state: ControlState): Violation {
   const { history, losses, requests, operations, shards, namespaces, nodes, users } = state;
   if (users.size > limits.usersMax) return "too many users";
   if (history.length > limits.historyRowsMax) return "too many history rows";

@@ -28,7 +28,7 @@ const head = struct({
 });
 
 /** The trailing fields common to all kinds. */
-const course = {
+const commonFields = {
   /** Why the operation was started. */
   reason: text(),
   /** Log index of the entry that ended the operation. */
@@ -37,7 +37,7 @@ const course = {
   outcome: text(),
 };
 const onShard = {
-  ...course,
+  ...commonFields,
   shard: counter<ShardId>(),
   /** The shard's epoch when it was requested. */
   basis: counter<Epoch>(),
@@ -72,10 +72,14 @@ export const operation = joined(
       phase: word(["queued", "moving", "done", "aborted"]),
     }),
     /** Moves all replicas off a node. */
-    drain: struct({ ...course, node: text<NodeId>(), phase: word(["moving", "done", "aborted"]) }),
+    drain: struct({
+      ...commonFields,
+      node: text<NodeId>(),
+      phase: word(["moving", "done", "aborted"]),
+    }),
     /** Moves that were planned together. */
     rebalance: struct({
-      ...course,
+      ...commonFields,
       /** The initial number of moves. */
       moves: counter(),
       phase: word(["moving", "done", "aborted"]),
@@ -152,7 +156,7 @@ export function splitsByShard(underWay: Operations): ReadonlyMap<ShardId, SplitO
 }
 
 /** The slot at which to split a shard, while its primary hands it over to itself for that. */
-export function cutOf(underWay: Operations, shard: Shard | undefined): Slot | undefined {
+export function splitSlotOf(underWay: Operations, shard: Shard | undefined): Slot | undefined {
   if (shard === undefined || pauseOf(underWay, shard) === undefined) return undefined;
   return splitsByShard(underWay).get(shard.id)?.at;
 }

@@ -5,12 +5,12 @@ import type { Incarnation, NodeId } from "../../model/ids.js";
 import type { Member, NodeState } from "../../model/shard-map.js";
 
 /** The fields that decide whether a member counts; both control state and shard map have them. */
-export type Standing = { readonly incarnation: Incarnation; readonly state: NodeState };
+export type NodeStatus = { readonly incarnation: Incarnation; readonly state: NodeState };
 
-export type Registry<T extends Standing = Standing> = ReadonlyMap<NodeId, T>;
+export type Registry<T extends NodeStatus = NodeStatus> = ReadonlyMap<NodeId, T>;
 
 /** The record of the member's node, if the member is its current process. */
-export function currentRecord<T extends Standing>(
+export function currentRecord<T extends NodeStatus>(
   nodes: Registry<T>,
   member: Member,
 ): T | undefined {

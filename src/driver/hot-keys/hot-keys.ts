@@ -27,8 +27,8 @@ export type HotKey = {
 
 const windowMs = 1000;
 /** A key becomes hot at this fraction of the node's capacity, and stays hot above half of it. */
-const hotFrom = 0.1;
-const staysFrom = 0.05;
+const hotThreshold = 0.1;
+const coolThreshold = 0.05;
 /** How long clients keep mitigating a key after it was last hot. */
 const hintMs = 30_000;
 /** The reads per write needed to start caching a value locally, and to continue. */
@@ -38,11 +38,11 @@ const readsToStayCached = 4;
  * Every node can serve this many small requests a second. A lower measurement only reflects other
  * work: a node with twenty requests a second is busy with its own heartbeats.
  */
-const abilityMin = 5000;
+const defaultCapacityMin = 5000;
 /** The decay per second of the capacity estimate while the node is underutilized. */
-const fade = 0.995;
+const capacityDecay = 0.995;
 
-type Treated = HotKey & { readonly until: Instant; readonly hint: HotHint };
+type MitigatedKey = HotKey & { readonly until: Instant; readonly hint: HotHint };
 
 const retained: HotHint = { ms: hintMs, keep: true };
 const spread: HotHint = { ms: hintMs, keep: false };
@@ -51,7 +51,7 @@ export class HotKeys {
   /** Samples the requests to all local replicas. */
   readonly sampler = new KeySampler();
   readonly #busyShare: () => number;
-  #hot: readonly Treated[] = [];
+  #hot: readonly MitigatedKey[] = [];
   /** The node's capacity, in request cost per second. */
   #capacity: number;
   #windowFrom: Instant | undefined;
@@ -63,7 +63,7 @@ export class HotKeys {
    * @param busyShare returns the process's utilization since its last call
    * @param min a lower bound on the node's capacity, in small requests per second
    */
-  constructor(busyShare: () => number, min = abilityMin) {
+  constructor(busyShare: () => number, min = defaultCapacityMin) {
     this.#busyShare = busyShare;
     // Weights are divided by the capacity, and must stay finite to be reported.
     this.#capacityMin = Math.max(min, 0.001);
@@ -100,12 +100,12 @@ export class HotKeys {
     if (from === undefined) return;
     const seconds = (now - from) / 1000;
     const measured = busy > 0 ? cost / seconds / busy : 0;
-    this.#capacity = Math.max(this.#capacityMin, this.#capacity * fade, measured);
+    this.#capacity = Math.max(this.#capacityMin, this.#capacity * capacityDecay, measured);
     this.#evaluate(uses, seconds, now);
   }
 
   #evaluate(uses: readonly KeyUse[], seconds: number, now: Instant): void {
-    const hot: Treated[] = [];
+    const hot: MitigatedKey[] = [];
     const before = new Set(this.#hot);
     for (const use of uses) {
       const previous = this.#hot.find((one) => isSame(one, use));
@@ -114,11 +114,11 @@ export class HotKeys {
       const demand = use.cost + use.nearReads;
       const weight = demand / seconds / this.#capacity;
       if (previous !== undefined) before.delete(previous);
-      const isHot = weight >= (previous === undefined ? hotFrom : staysFrom);
+      const isHot = weight >= (previous === undefined ? hotThreshold : coolThreshold);
       const until = isHot ? after(now, hintMs) : (previous?.until ?? now);
       if (until > now) {
         const load = use.cost / seconds / this.#capacity;
-        hot.push(treated(use, { previous, weight, load, seconds, now, until }));
+        hot.push(mitigated(use, { previous, weight, load, seconds, now, until }));
       }
     }
     // Keep the hints of keys that have cooled down until they expire.
@@ -134,17 +134,17 @@ function isSame(one: HotKey, { namespace, key }: KeyUse): boolean {
   return one.namespace === namespace && bytesEqual(one.key, key);
 }
 
-function treated(
+function mitigated(
   { namespace, key, reads, nearReads, writes, bytes }: KeyUse,
   at: {
-    readonly previous: Treated | undefined;
+    readonly previous: MitigatedKey | undefined;
     readonly weight: number;
     readonly load: number;
     readonly seconds: number;
     readonly now: Instant;
     readonly until: Instant;
   },
-): Treated {
+): MitigatedKey {
   const { previous, weight, load, seconds, now, until } = at;
   const perWrite = previous?.isKept === true ? readsToStayCached : readsToCache;
   // ⚑ rewritten-is-not-kept

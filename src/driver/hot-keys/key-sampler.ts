@@ -27,7 +27,7 @@ const samplesPerStep = 1024;
 /** Bytes of a value that cost as much as a small request. */
 const bytesPerUnit = 8192;
 /** A key's bytes are copied only after this many samples, since most keys never recur. */
-const seenToKeep = 2;
+const samplesToStoreKey = 2;
 
 type SampledKey = Omit<KeyUse, "key"> & { key: Uint8Array | undefined; seen: number };
 
@@ -101,7 +101,7 @@ export class KeySampler {
     use.bytes += weight * bytes;
     use.cost += cost;
     // The caller may reuse the bytes of the key.
-    if (++use.seen === seenToKeep) use.key ??= key.slice();
+    if (++use.seen === samplesToStoreKey) use.key ??= key.slice();
   }
 
   #indexOf({ id, name }: ResolvedNamespace, key: Uint8Array): number {

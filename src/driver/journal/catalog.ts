@@ -57,7 +57,7 @@ export class Catalog {
 
   /** Reads the headers of earlier processes. */
   *load(): Task<void> {
-    for (const file of this.#earlier) this.#enter(file, yield* this.#headerOf(file));
+    for (const file of this.#earlier) this.#register(file, yield* this.#headerOf(file));
     this.isLoaded = true;
   }
 
@@ -66,7 +66,7 @@ export class Catalog {
     for (const { file, readError } of this.newestFirst()) {
       if (readError === undefined) continue;
       const found = yield* this.#headerOf(file);
-      if (this.get(file)?.readError !== undefined) this.#enter(file, found);
+      if (this.get(file)?.readError !== undefined) this.#register(file, found);
     }
   }
 
@@ -151,7 +151,7 @@ export class Catalog {
     return header.parents.flatMap(({ file }) => this.#segments.get(file) ?? []);
   }
 
-  #enter(file: number, found: Found): void {
+  #register(file: number, found: Found): void {
     this.#segments.delete(file);
     const own = this.#storeId;
     if (found === "torn") {
@@ -168,7 +168,7 @@ export class Catalog {
     let header: SegmentHeader | undefined;
     let first = noSequence;
     try {
-      const isSound = yield* readSegment({
+      const isIntact = yield* readSegment({
         files: this.files,
         file,
         bytesMax: 1,
@@ -178,7 +178,7 @@ export class Catalog {
           return undefined;
         },
       });
-      if (header !== undefined || !isSound) return { header, first };
+      if (header !== undefined || !isIntact) return { header, first };
       const synced = yield* resultOf<number>((done) => this.files.syncedBytes(file, done));
       return synced === 0 ? "torn" : { header, first };
     } catch (error) {

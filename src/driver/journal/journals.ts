@@ -177,7 +177,7 @@ export class Journals {
       const obsolete = catalog.obsolete((slots) => this.#neededOf(slots, state()));
       this.#disposal.dispose(obsolete, state().shards);
     }
-    this.#followSpace();
+    this.#onSpaceChange();
     const hasProblem = this.problem !== undefined || this.#space.isCompacting;
     if (!hasProblem && !this.recoveries.isBusy && !catalog.hasClosed) return;
     this.#timer ??= timers.after(maintenanceMs, () => {
@@ -187,10 +187,10 @@ export class Journals {
     });
   }
 
-  #followSpace(): void {
+  #onSpaceChange(): void {
     this.#space.review();
     for (const { journal, fastPath } of this.#options.copies.values()) {
-      journal.followSpace();
+      journal.onSpaceChange();
       if (journal.isShortOfSpace) fastPath.withdraw();
     }
   }

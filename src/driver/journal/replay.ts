@@ -34,7 +34,7 @@ const movesPerTurn = 8192;
  * A replay that is out of memory polls at this interval, and continues anyway after this many
  * checks.
  */
-const roomWait = { everyMs: 20, looksMax: 150 };
+const memoryWait = { everyMs: 20, pollsMax: 150 };
 
 export class Replay {
   readonly #parts: ReplayParts;
@@ -91,8 +91,8 @@ export class Replay {
 
   *#applyLater(store: ShardStore, frame: Frame, usesBase: boolean): Task<void> {
     const { isFull, timers } = this.#parts;
-    for (let looks = 0; looks < roomWait.looksMax && isFull(); looks++) {
-      yield (resume) => timers.after(roomWait.everyMs, resume);
+    for (let polls = 0; polls < memoryWait.pollsMax && isFull(); polls++) {
+      yield (resume) => timers.after(memoryWait.everyMs, resume);
     }
     this.#waitsForMemory = !isFull();
     applyFrame(store, frame, usesBase);
@@ -113,7 +113,7 @@ export class Replay {
     const merged = this.#parts.engine.merge(this.#nextId(), histories, header.merge);
     for (const { shard } of histories) this.#stores.delete(shard);
     this.#stores.set(merged.shard, merged);
-    merged.countFor(false);
+    merged.setPrimary(false);
     yield* this.#settle(merged);
     return merged;
   }
@@ -125,7 +125,7 @@ export class Replay {
   #open(): ShardStore {
     const store = this.#parts.engine.open(this.#nextId());
     this.#stores.set(store.shard, store);
-    store.countFor(false);
+    store.setPrimary(false);
     return store;
   }
 

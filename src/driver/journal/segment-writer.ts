@@ -6,7 +6,7 @@ import { emptyBytes } from "../../base/bytes.js";
 import { itemRun } from "../../model/item-run.js";
 import { type ShardStore, walkEnd } from "../../model/shard-store.js";
 import type { StreamRecord } from "../../replication/message.js";
-import { encodeStreamRecord, roomFor } from "../../replication/stream-record.js";
+import { encodeStreamRecord, estimatedSize } from "../../replication/stream-record.js";
 import type { Catalog, Segment } from "./catalog.js";
 import {
   beginFrame,
@@ -19,7 +19,7 @@ import {
 } from "./segment-format.js";
 
 /** A scratch buffer shared by all chunks, each of which is copied into its frame immediately. */
-const chunkRoom = new Uint8Array(272 * 1024);
+const chunkBuffer = new Uint8Array(272 * 1024);
 
 /** Every method that writes throws if the disk fails. */
 export class SegmentWriter {
@@ -57,7 +57,7 @@ export class SegmentWriter {
 
   /** Buffers a record. The records of one flush share a frame, so a step is never torn. */
   add(entry: StreamRecord): void {
-    this.#records ??= beginFrame(1024 + roomFor(entry));
+    this.#records ??= beginFrame(1024 + estimatedSize(entry));
     encodeStreamRecord(this.#records, entry);
   }
 
@@ -70,7 +70,7 @@ export class SegmentWriter {
 
   /** Writes the next chunk of the base. No record may be buffered. */
   writeChunk(store: ShardStore, chunkBytes: number): void {
-    const { items, to } = store.walkAll(this.#cursor, chunkBytes, chunkRoom, "durable");
+    const { items, to } = store.walkAll(this.#cursor, chunkBytes, chunkBuffer, "durable");
     if (items.length > 0) {
       const writer = beginFrame(items.bytes.length + 8);
       itemRun.write(writer, items);

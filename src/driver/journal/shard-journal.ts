@@ -160,7 +160,7 @@ export class ShardJournal implements ReplicaJournal {
       return;
     }
     if (!isBoundary) {
-      if (!concerns(record, writer.header.namespaces)) return;
+      if (!affects(record, writer.header.namespaces)) return;
       if (this.#time !== undefined) writer.add(this.#time);
       this.#time = undefined;
       writer.add(entry);
@@ -180,7 +180,7 @@ export class ShardJournal implements ReplicaJournal {
   /**
    * Call this when the disk becomes nearly full, periodically while it is, and when it recovers.
    */
-  followSpace(): void {
+  onSpaceChange(): void {
     const { store } = this.#replica();
     const writer = this.#writer;
     const isShort = this.#parts.space.isLow && (this.#wantedMode() ?? "off") !== "off";
@@ -193,7 +193,8 @@ export class ShardJournal implements ReplicaJournal {
     }
     if (!isShort || writer === undefined) return;
     if (writer.segment.hasSyncedBase) this.#compactIfLarge(writer);
-    if (this.#mustSpareDisk() && !this.#parts.space.isCompacting) this.#fail({ message: diskFull });
+    if (this.#mustProtectReserve() && !this.#parts.space.isCompacting)
+      this.#fail({ message: diskFull });
   }
 
   liveBytes(): number {
@@ -209,7 +210,7 @@ export class ShardJournal implements ReplicaJournal {
   }
 
   /** A backup cannot refuse growth, so it leaves the in-sync set before it uses up the reserve. */
-  #mustSpareDisk(): boolean {
+  #mustProtectReserve(): boolean {
     const { space, writer } = this.#parts;
     const primary = this.#shard?.primary;
     return space.isLow && primary !== undefined && primary.incarnation !== writer.incarnation;
@@ -313,7 +314,7 @@ export class ShardJournal implements ReplicaJournal {
       const from = mode === "off" ? empty : isContinued ? inherited : undefined;
       const writer = this.#openSegment(mode, from);
       writer.begin(mode === "off" ? undefined : store);
-      this.#wrote(this.#replica().last);
+      this.#afterWrite(this.#replica().last);
       if (mode !== "off") this.#beginBase(writer);
     });
     this.#parts.timers.soon(this.#onChange);
@@ -369,10 +370,10 @@ export class ShardJournal implements ReplicaJournal {
     if (previous === none) return;
     writer.flush();
     this.#buffered = none;
-    this.#wrote(previous);
+    this.#afterWrite(previous);
   }
 
-  #wrote(previous: Sequence): void {
+  #afterWrite(previous: Sequence): void {
     this.#isDirty = true;
     // ⚑ synced-ack-awaits-sync
     if (this.#isStrict && previous < this.#unsynced) this.#unsynced = previous;
@@ -383,7 +384,8 @@ export class ShardJournal implements ReplicaJournal {
   #beginBase(writer: SegmentWriter): void {
     const { space, timers } = this.#parts;
     if (this.#writer !== writer) return;
-    if (this.hasFailed && this.#mustSpareDisk() && !this.#wouldShrink()) throw new Error(diskFull);
+    if (this.hasFailed && this.#mustProtectReserve() && !this.#wouldShrink())
+      throw new Error(diskFull);
     if (space.admit(writer, this.liveBytes())) this.#continueBase(writer);
     else if (writer.header.needsBase && !space.isCompacting) throw new Error(diskFull);
     else timers.after(retryMs.first, () => this.#attempt(() => this.#beginBase(writer)));
@@ -400,7 +402,7 @@ export class ShardJournal implements ReplicaJournal {
         let chunks = 0;
         do writer.writeChunk(this.#replica().store, pace.chunkBytes);
         while (writer.isBaseBehind && ++chunks < chunksPerTurnMax);
-        this.#wrote(none);
+        this.#afterWrite(none);
         if (!writer.hasBase) this.#continueBase(writer);
       });
     };
@@ -536,7 +538,7 @@ export class ShardJournal implements ReplicaJournal {
 }
 
 /** Whether a record may change the items of these namespaces, apart from the passing of time. */
-export function concerns(record: DataRecord, namespaces: readonly NamespaceId[]): boolean {
+export function affects(record: DataRecord, namespaces: readonly NamespaceId[]): boolean {
   if ("namespace" in record) return namespaces.includes(record.namespace);
   return record.kind === "distrust" || record.kind === "distrust-loaded";
 }

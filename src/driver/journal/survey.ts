@@ -138,9 +138,10 @@ export class Scanner {
     // ⚑ parent-must-be-complete
     if (bytes !== undefined && scan.bytes < bytes) {
       // After a power cut, a segment may exist although the end of its parent was never synced.
-      const isCut = scan.damage === undefined && header.bootId !== this.#catalog.files.bootId;
-      if (!isCut && scan.damage === undefined) this.#recordDamage(file, "truncated", scan.bytes);
-      return isCut ? "unfinished" : "broken";
+      const isTruncated = scan.damage === undefined && header.bootId !== this.#catalog.files.bootId;
+      if (!isTruncated && scan.damage === undefined)
+        this.#recordDamage(file, "truncated", scan.bytes);
+      return isTruncated ? "unfinished" : "broken";
     }
     const end = bytes ?? scan.bytes;
     // ⚑ base-counts-when-complete
@@ -171,7 +172,7 @@ export class Scanner {
       isEnded: false,
       damage: undefined,
     };
-    const isSound = yield* readSegment({
+    const isIntact = yield* readSegment({
       files,
       file,
       take: ({ kind, last, time, wall }, end) => {
@@ -185,8 +186,8 @@ export class Scanner {
     });
     const synced = yield* resultOf<number>((done) => files.syncedBytes(file, done));
     // ⚑ synced-bytes-reveal-truncation
-    if (isSound && scan.bytes < synced) scan.damage = "truncated";
-    if (!isSound) {
+    if (isIntact && scan.bytes < synced) scan.damage = "truncated";
+    if (!isIntact) {
       // With `synced`, the bytes may have been acknowledged although the recorded length lags.
       const mayBeTorn = header.mode === "written" && header.bootId !== files.bootId;
       scan.damage = mayBeTorn && synced > 0 && scan.bytes >= synced ? "torn" : "corrupt";

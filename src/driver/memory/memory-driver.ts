@@ -28,7 +28,7 @@ import { type NodeContents, RoomGrants } from "./room-grants.js";
 /** Milliseconds between checks of the memory in use. */
 const checkMs = 250;
 /** The fraction of the memory that is kept free ahead of a journal's replay. */
-const replayAheadPart = 1 / 8;
+const replayHeadroom = 1 / 8;
 
 export type MemoryDriverOptions = {
   readonly self: Member;
@@ -102,7 +102,7 @@ export class MemoryDriver {
 
   /** Whether a journal's replay should wait for evictions. */
   isFull(): boolean {
-    return this.#options.engine.bytesUsed() > this.#capacity * (1 - replayAheadPart / 2);
+    return this.#options.engine.bytesUsed() > this.#capacity * (1 - replayHeadroom / 2);
   }
 
   tick(now: Instant): void {
@@ -139,7 +139,7 @@ export class MemoryDriver {
         return { shard, bytes, hasUnevictable: pinnedOf(usage) > 0 };
       });
     this.report = { freeBytes: Math.min(plan.freeBytes, Number.MAX_SAFE_INTEGER), shards };
-    this.#show(plan);
+    this.#publish(plan);
     this.isShort = plan.isShort;
     for (const shard of plan.shed) {
       const driver = this.#drivers.get(shard);
@@ -219,7 +219,7 @@ export class MemoryDriver {
       return { capacity: this.#capacity, bytesHere: engine.bytesUsed(), replicas };
     }
     // Replayed items belong to no replica yet, so deduct them from the capacity.
-    const capacity = Math.max(1, Math.floor(this.#capacity * (1 - replayAheadPart)) - replayed);
+    const capacity = Math.max(1, Math.floor(this.#capacity * (1 - replayHeadroom)) - replayed);
     return { capacity, bytesHere: Math.max(0, engine.bytesUsed() - replayed), replicas };
   }
 
@@ -235,7 +235,7 @@ export class MemoryDriver {
     return bytes;
   }
 
-  #show({ allowance, pinnedFill }: Pick<RoomPlan, "allowance" | "pinnedFill">): void {
+  #publish({ allowance, pinnedFill }: Pick<RoomPlan, "allowance" | "pinnedFill">): void {
     const { logger, metrics } = this.#options;
     if (this.#allowance === 1 && allowance < 1) {
       logger.warn("memory is low; lowering the memory limits of shards", { part: allowance });
@@ -250,9 +250,9 @@ export class MemoryDriver {
    */
   #allowShares(): void {
     const { allowances } = this;
-    const isRoomAwaited = [...this.#drivers.values()].some(({ replica }) => replica.lacksRoom);
+    const isRoomAwaited = [...this.#drivers.values()].some(({ replica }) => replica.isOutOfMemory);
     allowances.own = this.#options.engine.allowance(isRoomAwaited);
-    this.#show({ allowance: allowances.own, pinnedFill: 0 });
+    this.#publish({ allowance: allowances.own, pinnedFill: 0 });
     if (!allowances.areShort && !this.#areLimited) return;
     this.#areLimited = allowances.areShort;
     for (const { record, store } of this.#drivers.values()) {

@@ -19,7 +19,7 @@ import { roomTerms, shardUsage } from "../../model/memory/room.js";
 
 /** The resend interval, and the timeout after which the receiver counts as unresponsive. */
 export const repeatMs = 250;
-export const silentMs = 500;
+export const unresponsiveMs = 500;
 
 const shard = within<ShardId>(0, limits.shardsMax - 1);
 

@@ -7,12 +7,12 @@ import type { NodeId, ShardId } from "../../model/ids.js";
 import { RoomAccount } from "../../model/memory/room.js";
 import { type Member, replicasOf, type Shard, sameMember } from "../../model/shard-map.js";
 import type { ShardStore } from "../../model/shard-store.js";
-import { type Grant, type Report, repeatMs, silentMs } from "./messages.js";
+import { type Grant, type Report, repeatMs, unresponsiveMs } from "./messages.js";
 
 /** Milliseconds between reports to a full node while nothing is written, since items cool down. */
 const refreshMs = 5000;
 /** A change by this fraction of a node's memory, or a quarter of the grant, is reported at once. */
-const reportedPart = 1 / 256;
+const reportThreshold = 1 / 256;
 
 export type LocalReplica = {
   readonly record: Shard | undefined;
@@ -29,7 +29,7 @@ class Link {
   listedFrom = 0;
   grant: Grant | undefined = undefined;
   /** The oldest report still awaiting a response, and its send time. */
-  asked = 0;
+  pendingNumber = 0;
   unansweredSince: Instant | undefined = undefined;
   sent = { at: longAgo, grown: 0, evicted: 0, wanted: 0, room: 0 };
   due: "report" | "confirmation" | undefined = "report";
@@ -64,7 +64,7 @@ export class RoomAccounts {
     const link = this.#links.get(node);
     if (link === undefined) return false;
     const { report = 0, paused = [] } = link.grant ?? {};
-    return paused.includes(shard) || (report < link.listedFrom && !link.account.isSilent);
+    return paused.includes(shard) || (report < link.listedFrom && !link.account.isUnresponsive);
   }
 
   /** The shards whose catch-up to this node is paused. */
@@ -124,10 +124,10 @@ export class RoomAccounts {
     link.grant = grant;
     if (hasOtherShards) for (const store of link.stores) this.#charge(store);
     account.terms = grant.terms;
-    account.isSilent = false;
+    account.isUnresponsive = false;
     account.isStuck = false;
     link.sent.room = account.room;
-    if (grant.report >= link.asked) link.unansweredSince = undefined;
+    if (grant.report >= link.pendingNumber) link.unansweredSince = undefined;
     if (grant.wantsAnswer) link.due ??= "confirmation";
     const { limit, isFull, evictsFrom, evictsFixed, defersToPeer } = grant.terms;
     const isOther =
@@ -142,7 +142,8 @@ export class RoomAccounts {
     for (const link of this.#links.values()) {
       const { account, sent, unansweredSince } = link;
       account.isStuck = false;
-      account.isSilent = unansweredSince !== undefined && now - unansweredSince >= silentMs;
+      account.isUnresponsive =
+        unansweredSince !== undefined && now - unansweredSince >= unresponsiveMs;
       const { isFull, capacity } = account.terms;
       const isTight = isFull || Math.min(account.room, account.pinnedRoom) < capacity / 16;
       const hasChanged = account.grown !== sent.grown || account.evicted !== sent.evicted;
@@ -176,7 +177,7 @@ export class RoomAccounts {
     link.due = undefined;
     link.sent = { at: now, grown, evicted, wanted, room };
     if (wantsAnswer && link.unansweredSince === undefined) {
-      link.asked = number;
+      link.pendingNumber = number;
       link.unansweredSince = now;
     }
     this.#send(member.node, {
@@ -200,7 +201,7 @@ function shardsOf({ stores }: Link): string {
 }
 
 function isWorthReporting({ account, sent }: Link): boolean {
-  const min = account.terms.capacity * reportedPart;
+  const min = account.terms.capacity * reportThreshold;
   if (account.wanted > sent.wanted || (sent.room < 0 && account.room >= 0)) return true;
   // The attempts of a waiting write count too, although they have evicted nothing.
   if (account.wanted === 0 && account.evicted - sent.evicted > min) return true;

@@ -7,7 +7,7 @@ import { type PlannedReplica, planRoom, type RoomPlan } from "../../cache/budget
 import type { NodeId, ShardId } from "../../model/ids.js";
 import type { ShardUsage } from "../../model/memory/room.js";
 import type { Member } from "../../model/shard-map.js";
-import { type Grant, type Report, repeatMs, silentMs } from "./messages.js";
+import { type Grant, type Report, repeatMs, unresponsiveMs } from "./messages.js";
 
 /** Milliseconds for which a primary counts as evicting. */
 const evictingMs = 1000;
@@ -15,7 +15,7 @@ const evictingMs = 1000;
  * A limit that moves by less than this fraction of the memory, or a quarter of its room, is not
  * sent.
  */
-const reportedPart = 1 / 1024;
+const reportThreshold = 1 / 1024;
 
 /** The node's contents according to local information. */
 export type NodeContents = {
@@ -29,15 +29,15 @@ type Granted = Pick<Grant, "terms" | "paused" | "rejected">;
 type Claim = {
   report: Report;
   usage: ReadonlyMap<ShardId, ShardUsage>;
-  isAnswerOwed: boolean;
+  isResponseDue: boolean;
   evictedAt: Instant;
   sent: Grant | undefined;
   sentAt: Instant;
   /** The send time of the oldest grant still awaiting a response. */
   requestedAt: Instant | undefined;
-  asked: number;
+  pendingNumber: number;
   /** The grants that may be in effect at the primary, oldest first. */
-  inForce: { readonly number: number; readonly limit: number }[];
+  outstanding: { readonly number: number; readonly limit: number }[];
 };
 
 export class RoomGrants {
@@ -60,18 +60,18 @@ export class RoomGrants {
     // Without a grant, its counters may be those of a new account.
     const before = report.grant === 0 ? undefined : known;
     const sent = before?.sent;
-    const { asked = 0, inForce = [] } = before ?? {};
+    const { pendingNumber = 0, outstanding = [] } = before ?? {};
     this.#claims.set(from, {
       report,
       usage: new Map(report.shards.map(({ shard, usage }) => [shard, usage])),
-      isAnswerOwed: report.wantsAnswer || known?.isAnswerOwed === true,
+      isResponseDue: report.wantsAnswer || known?.isResponseDue === true,
       evictedAt: report.isEvicting ? now : (before?.evictedAt ?? longAgo),
       sent,
       sentAt: before?.sentAt ?? longAgo,
-      requestedAt: report.grant >= asked ? undefined : before?.requestedAt,
-      asked,
+      requestedAt: report.grant >= pendingNumber ? undefined : before?.requestedAt,
+      pendingNumber,
       // ⚑ lower-limit-is-confirmed
-      inForce: inForce.filter(({ number }) => number >= report.grant),
+      outstanding: outstanding.filter(({ number }) => number >= report.grant),
     });
     this.isStale = true;
   }
@@ -88,13 +88,15 @@ export class RoomGrants {
       const usage = (claim ? claim.usage.get(replica.shard) : undefined) ?? replica.usage;
       return { ...replica, usage, bytesHere: replica.usage.bytes };
     });
-    const claimants = claims.map(([node, { report, inForce, evictedAt, requestedAt = now }]) => ({
-      node,
-      wanted: report.wanted,
-      isEvicting: now - evictedAt < evictingMs,
-      held: Math.max(0, ...inForce.map(({ limit }) => limit - report.grown)),
-      isSilent: now - requestedAt >= silentMs,
-    }));
+    const claimants = claims.map(
+      ([node, { report, outstanding, evictedAt, requestedAt = now }]) => ({
+        node,
+        wanted: report.wanted,
+        isEvicting: now - evictedAt < evictingMs,
+        held: Math.max(0, ...outstanding.map(({ limit }) => limit - report.grown)),
+        isSilent: now - requestedAt >= unresponsiveMs,
+      }),
+    );
     const plan = planRoom({ capacity, bytesHere, replicas, claimants });
     const { largestWrite, evictsFrom, isFull, evictsFixed } = plan;
     const isAwaited = plan.paused.length > 0 || claimants.some(({ wanted }) => wanted > 0);
@@ -126,8 +128,8 @@ export class RoomGrants {
     const { limit } = granted.terms;
     const number = ++this.#grants;
     // A later grant supersedes earlier ones that are not higher.
-    const higher = claim.inForce.filter((earlier) => earlier.limit > limit);
-    claim.inForce = [...higher, { number, limit }];
+    const higher = claim.outstanding.filter((earlier) => earlier.limit > limit);
+    claim.outstanding = [...higher, { number, limit }];
     claim.sent = {
       kind: "grant",
       from: this.#self.incarnation,
@@ -135,15 +137,15 @@ export class RoomGrants {
       number,
       report: report.number,
       // The primary retries after a lost response, but nothing else would resend a lost push.
-      wantsAnswer: !claim.isAnswerOwed || higher.length > 0,
+      wantsAnswer: !claim.isResponseDue || higher.length > 0,
       ...granted,
     };
     claim.sentAt = now;
     if (claim.sent.wantsAnswer && claim.requestedAt === undefined) {
       claim.requestedAt = now;
-      claim.asked = number;
+      claim.pendingNumber = number;
     }
-    claim.isAnswerOwed = false;
+    claim.isResponseDue = false;
     this.#send(node, claim.sent);
   }
 }
@@ -155,7 +157,7 @@ function isDue(
   now: Instant,
 ): boolean {
   const { sent, report } = claim;
-  if (claim.isAnswerOwed || sent === undefined) return true;
+  if (claim.isResponseDue || sent === undefined) return true;
   if (paused.join() !== sent.paused.join() || rejected.join() !== sent.rejected.join()) return true;
   // One push at a time, so that confirmations can catch up.
   if (claim.requestedAt !== undefined) return now - claim.sentAt >= repeatMs;
@@ -166,7 +168,7 @@ function isDue(
   if (report.wanted > 0 && room >= report.wanted && roomReported < report.wanted) return true;
   // Another primary may wait for these bytes, however few they are.
   if (terms.isFull && room < roomReported && isAwaited) return true;
-  const min = terms.capacity * reportedPart;
+  const min = terms.capacity * reportThreshold;
   const pinnedRoom = Math.abs(terms.pinnedLimit - report.pinned);
   if (Math.abs(terms.pinnedLimit - reported.pinnedLimit) > Math.max(min, pinnedRoom / 4))
     return true;

@@ -7,20 +7,20 @@ import type { ControlState } from "../../control/state/control-state.js";
 import type { NodeId } from "../../model/ids.js";
 import type { StoreBatch } from "../../ports/log-store.js";
 import {
+  type BootstrapPromises,
   type BootstrapStatus,
   type BootstrapStep,
   bootstrapRequest,
   bootstrapStatus,
   ClusterBootstrap,
   forEarlierRelease,
-  type GivenUp,
 } from "../../raft/bootstrap.js";
 import { decodeMessage } from "../../raft/codec.js";
 import type { GroupMember } from "../../raft/membership.js";
 import type { Raft } from "../../raft/raft.js";
 import type { NodeOptions } from "../node-options.js";
 import type { PeerCalls } from "../peer-calls.js";
-import { beginningBatch, firstBatch, promiseBatch, type RecoveredLog } from "./recover-log.js";
+import { firstBatch, groupStartBatch, promiseBatch, type RecoveredLog } from "./recover-log.js";
 
 export type BootstrapDriverOptions = {
   readonly node: NodeOptions;
@@ -87,7 +87,7 @@ export class BootstrapDriver {
       const request = { to, method: "found", payload, deadline } as const;
       calls.call({ ...request, decode: statusFormat.decode }, (outcome) => {
         if (outcome.kind === "answered") this.#bootstrap?.receive(to, outcome.answer, members);
-        else this.#bootstrap?.silent(to);
+        else this.#bootstrap?.onTimeout(to);
         this.#act();
       });
     }
@@ -98,7 +98,7 @@ export class BootstrapDriver {
    * group proves that all have agreed, and starts this node's Raft core.
    * @throws {DecodeError} when the message is malformed
    */
-  holdsBack(payload: Uint8Array): boolean {
+  isPremature(payload: Uint8Array): boolean {
     if (!this.#isOpen) return false;
     const { from: id, fromStoreId: storeId } = decodeMessage(payload);
     const status = this.#bootstrap?.status;
@@ -159,7 +159,7 @@ export class BootstrapDriver {
     }
   }
 
-  #reportLoss({ gone }: GivenUp): void {
+  #reportLoss({ gone }: BootstrapPromises): void {
     const nodes = [...new Set(gone.map(({ id }) => id))].join(",");
     const { logger } = this.#options.node.ports;
     logger.warn("a data directory was lost during bootstrap; restarting bootstrap", { nodes });
@@ -178,7 +178,7 @@ export class BootstrapDriver {
   /** Starts the Raft group. Peers rely on a started group never being abandoned. */
   #begin(voters: readonly GroupMember[]): void {
     // ⚑ beginning-is-durable
-    this.#store(beginningBatch(voters), () => this.#start(voters));
+    this.#store(groupStartBatch(voters), () => this.#start(voters));
   }
 
   #start(voters: readonly GroupMember[]): void {

@@ -7,26 +7,29 @@ import type { ClusterVersion } from "../../model/cluster-version.js";
 /** Tracks the required version as entries are appended and truncated. */
 export class LogVersion {
   /** The index and new version of each upgrade, in log order. */
-  readonly #rises: { readonly index: number; readonly version: ClusterVersion }[];
+  readonly #upgrades: { readonly index: number; readonly version: ClusterVersion }[];
 
   /** @param version the version needed for the beginning of the log */
   constructor(version: ClusterVersion) {
-    this.#rises = [{ index: 0, version }];
+    this.#upgrades = [{ index: 0, version }];
   }
 
   /** The version needed for the whole log. */
   get needed(): ClusterVersion {
-    return this.#rises[this.#rises.length - 1]?.version ?? 1;
+    return this.#upgrades[this.#upgrades.length - 1]?.version ?? 1;
   }
 
   appended(index: number, version: ClusterVersion): void {
-    if (version > this.needed) this.#rises.push({ index, version });
+    if (version > this.needed) this.#upgrades.push({ index, version });
   }
 
   /** Handles a truncation of the log from `index` on. */
   truncated(index: number): void {
-    while (this.#rises.length > 1 && (this.#rises[this.#rises.length - 1]?.index ?? 0) >= index) {
-      this.#rises.pop();
+    while (
+      this.#upgrades.length > 1 &&
+      (this.#upgrades[this.#upgrades.length - 1]?.index ?? 0) >= index
+    ) {
+      this.#upgrades.pop();
     }
   }
 }

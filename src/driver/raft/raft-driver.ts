@@ -65,7 +65,7 @@ export type CompactionPolicy = {
  * The messages allowed to nodes that cannot read this log: only responses, which report existing
  * state. Others would lead to entries, or to a leader, that such a node cannot follow.
  */
-const harmless: ReadonlySet<MessageKind> = new Set([
+const versionSafeKinds: ReadonlySet<MessageKind> = new Set([
   "voteReply",
   "appendAccepted",
   "appendRejected",
@@ -86,9 +86,9 @@ const defaultCompaction: CompactionPolicy = {
 /**
  * The outcome of a proposal: applied here in its own term, replaced by another entry, or unknown.
  */
-export type ProposalEnd = "applied" | "replaced" | "unknown";
+export type ProposalOutcome = "applied" | "replaced" | "unknown";
 
-type Proposal = { readonly term: Term; readonly done: (end: ProposalEnd) => void };
+type Proposal = { readonly term: Term; readonly done: (end: ProposalOutcome) => void };
 
 export class RaftDriver {
   readonly #options: RaftDriverOptions;
@@ -105,7 +105,7 @@ export class RaftDriver {
   #bytesSinceSnapshot = 0;
   #stopped = false;
   /** Whether the loss of local log entries has been reported. */
-  #hasLost = false;
+  #hasReportedLoss = false;
 
   constructor(options: RaftDriverOptions) {
     this.#options = options;
@@ -140,7 +140,7 @@ export class RaftDriver {
 
   tick(now: Instant): void {
     this.#options.raft.tick(now);
-    if (this.#writing) this.#slowDisk.waits(now - this.#writingSince);
+    if (this.#writing) this.#slowDisk.onSyncPending(now - this.#writingSince);
     this.#reportLoss();
     this.#options.wake();
   }
@@ -149,7 +149,7 @@ export class RaftDriver {
   propose(
     commands: readonly Uint8Array[],
     now: Instant,
-    done: (end: ProposalEnd, offset: number) => void,
+    done: (end: ProposalOutcome, offset: number) => void,
   ): ProposeResult {
     const result = this.#options.raft.propose(commands, now);
     if (!result.ok) return result;
@@ -211,9 +211,9 @@ export class RaftDriver {
 
   #reportLoss(): void {
     const { raft, logger } = this.#options;
-    if (raft.hasLostEntries === this.#hasLost) return;
-    this.#hasLost = raft.hasLostEntries;
-    if (this.#hasLost) {
+    if (raft.hasLostEntries === this.#hasReportedLoss) return;
+    this.#hasReportedLoss = raft.hasLostEntries;
+    if (this.#hasReportedLoss) {
       const text = "the data directory is outdated; not voting until the Raft log catches up";
       logger.warn(text, { lastIndex: raft.status().lastIndex });
     } else
@@ -241,7 +241,7 @@ export class RaftDriver {
         return;
       }
       this.#writing = false;
-      this.#slowDisk.wrote(this.#options.clock.now() - this.#writingSince);
+      this.#slowDisk.onSyncDone(this.#options.clock.now() - this.#writingSince);
       this.#finish(ready);
       this.#options.wake();
     });
@@ -321,7 +321,7 @@ export class RaftDriver {
     const { machine, transport } = this.#options;
     const { needed } = this.#log;
     // ⚑ log-for-readers
-    if (machine.version >= needed || harmless.has(message.kind)) return true;
+    if (machine.version >= needed || versionSafeKinds.has(message.kind)) return true;
     const newest = transport.factsOf(message.to)?.versions.newest ?? machine.version;
     return newest >= needed;
   }

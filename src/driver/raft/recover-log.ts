@@ -6,7 +6,7 @@ import { initialControlState } from "../../control/state/control-state.js";
 import { CacheError } from "../../model/cache-error.js";
 import { logIndex, type Term } from "../../model/ids.js";
 import type { StoreBatch } from "../../ports/log-store.js";
-import type { GivenUp } from "../../raft/bootstrap.js";
+import type { BootstrapPromises } from "../../raft/bootstrap.js";
 import { type GroupMember, isLegitimateVoter, type Membership } from "../../raft/membership.js";
 import { initialHardState, type StoredState } from "../../raft/ready.js";
 import { encodeHardState, encodeSnapshot } from "../../raft/record-codec.js";
@@ -18,7 +18,7 @@ import type { NodeOptions } from "../node-options.js";
 export type RecoveredLog = {
   readonly stored: StoredState;
   /** Present when this node does not know its group yet. */
-  readonly bootstrap: GivenUp | undefined;
+  readonly bootstrap: BootstrapPromises | undefined;
 };
 
 /**
@@ -73,7 +73,7 @@ export function recoverLog(options: NodeOptions): RecoveredLog {
 }
 
 /** Encodes an initial voter's promises: agreed members as voters, and lost members as learners. */
-export function promiseBatch({ agreed, gone }: GivenUp): StoreBatch {
+export function promiseBatch({ agreed, gone }: BootstrapPromises): StoreBatch {
   return firstBatch(agreed ?? [], undefined, gone);
 }
 
@@ -81,7 +81,7 @@ export function promiseBatch({ agreed, gone }: GivenUp): StoreBatch {
  * Persists that the group starts with these voters. The first term records this permanently
  * (`recoverLog`).
  */
-export function beginningBatch(voters: readonly GroupMember[]): StoreBatch {
+export function groupStartBatch(voters: readonly GroupMember[]): StoreBatch {
   return firstBatch(voters, encodeHardState({ ...initialHardState, term: 1 as Term }));
 }
 

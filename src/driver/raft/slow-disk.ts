@@ -18,12 +18,12 @@ export class SlowDisk {
   }
 
   /** Reports how long the current sync has been running. */
-  waits(milliseconds: Duration): void {
+  onSyncPending(milliseconds: Duration): void {
     if (milliseconds >= slowMs) this.#recordSlow(milliseconds);
   }
 
   /** Records the duration of a completed sync. */
-  wrote(milliseconds: Duration): void {
+  onSyncDone(milliseconds: Duration): void {
     if (milliseconds >= slowMs) {
       this.#recordSlow(milliseconds);
     } else if (this.#lastMs !== undefined && ++this.#fastSyncs >= fastSyncsMin) {

@@ -129,7 +129,7 @@ export class Submitter {
     const settle: Settle = () => {
       this.#offers--;
     };
-    if (to === self) this.#proposeHere(logged, this.#inTime(deadline, settle));
+    if (to === self) this.#proposeHere(logged, this.#withDeadline(deadline, settle));
     else
       this.#ask(to, encodeLoggedCommand(logged, this.#options.machine.version), deadline, settle);
   }
@@ -140,13 +140,13 @@ export class Submitter {
     const leaderless = this.#options.leader() === undefined;
     const cannotSucceed = leaderless && now >= leaderBy(submission);
     if (now >= submission.deadline || cannotSucceed) {
-      done({ ok: false, error: this.#tooLate(maybeDone) });
+      done({ ok: false, error: this.#timeoutError(maybeDone) });
       return;
     }
     if (leaderless && submission.requestId !== undefined) {
       // A registered node learns of every leader that it can reach. It therefore contacts no other
       // node, so that a later rejection is definite.
-      this.#later(submission, maybeDone, done);
+      this.#retryLater(submission, maybeDone, done);
       return;
     }
     const logged: LoggedCommand = {
@@ -159,10 +159,10 @@ export class Submitter {
     const target = this.#target();
     const settle: Settle = (code, result) => {
       if (code === "done" && result !== undefined) done({ ok: true, result });
-      else this.#later(submission, maybeDone || code === "unknown", done);
+      else this.#retryLater(submission, maybeDone || code === "unknown", done);
     };
     if (target === self) {
-      const settleOnce = this.#inTime(submission.deadline, settle);
+      const settleOnce = this.#withDeadline(submission.deadline, settle);
       this.#proposeHere(logged, settleOnce);
       return;
     }
@@ -189,7 +189,7 @@ export class Submitter {
   }
 
   /** Settles a proposal as unknown if it has not ended by the deadline. */
-  #inTime(deadline: Instant, settle: Settle): Settle {
+  #withDeadline(deadline: Instant, settle: Settle): Settle {
     let open = true;
     const once: Settle = (code, result) => {
       if (!open) return;
@@ -202,7 +202,11 @@ export class Submitter {
     return once;
   }
 
-  #later(submission: Submission, maybeDone: boolean, done: (submitted: Submitted) => void): void {
+  #retryLater(
+    submission: Submission,
+    maybeDone: boolean,
+    done: (submitted: Submitted) => void,
+  ): void {
     const { timers, clock } = this.#options;
     const pause = Math.max(0, Math.min(pauseMs, submission.deadline - clock.now()));
     timers.after(pause, () => this.#attempt(submission, maybeDone, done));
@@ -217,7 +221,7 @@ export class Submitter {
     return voters[this.#turn % Math.max(1, voters.length)] ?? self;
   }
 
-  #tooLate(maybeDone: boolean): CacheError {
+  #timeoutError(maybeDone: boolean): CacheError {
     return maybeDone
       ? new CacheError(
           "INDETERMINATE",

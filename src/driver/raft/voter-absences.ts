@@ -8,7 +8,7 @@ import { majority } from "../../raft/quorum.js";
 import type { RaftStatus } from "../../raft/status.js";
 
 /** The timeout after which a voter counts as absent. */
-const silenceMs: Duration = 1000;
+const unresponsiveMs: Duration = 1000;
 
 /** Only absences observed while this node is the leader count. */
 export class VoterAbsences {
@@ -36,7 +36,7 @@ export class VoterAbsences {
     const others = voters.filter((one) => one.id !== this.#self && !wiped.includes(one));
     const isAway = (id: NodeId): boolean => {
       const lastContactAt = peers.find((peer) => peer.id === id)?.lastContactAt;
-      return lastContactAt === undefined || lastContactAt < after(now, -silenceMs);
+      return lastContactAt === undefined || lastContactAt < after(now, -unresponsiveMs);
     };
     const away = others.map(({ id }) => id).filter(isAway);
     for (const id of this.#since.keys()) if (!away.includes(id)) this.#since.delete(id);

@@ -61,7 +61,7 @@ const returnsVersion = 3;
 const spreadVersion = 3;
 
 /** The timeout after which a member counts as unresponsive. */
-const silenceMs = 1000;
+const unresponsiveMs = 1000;
 
 export class VoterChanges {
   /** Voter placement during a change of home region. */
@@ -120,7 +120,7 @@ export class VoterChanges {
     // ⚑ joint-ends
     if (votersOutgoing !== undefined) {
       const left = raft.proposeMembership({ kind: "leaveJoint" }, now);
-      if (!left.ok && left.reason === "LEADER_LEAVES") this.#handOver(now);
+      if (!left.ok && left.reason === "LEADER_LEAVES") this.#transferLeadership(now);
       return true;
     }
     if (this.#replaceRemoved(state, now) || this.#replaceGone(state, now)) return true;
@@ -128,9 +128,9 @@ export class VoterChanges {
     // A removed node learns of its removal from the log and exits. Only then does it leave the log.
     const gone = learners.find(({ id }) => {
       const lastContactAt = peers.find((peer) => peer.id === id)?.lastContactAt ?? longAgo;
-      return state.nodes.get(id)?.state === "GONE" && lastContactAt < after(now, -silenceMs);
+      return state.nodes.get(id)?.state === "GONE" && lastContactAt < after(now, -unresponsiveMs);
     });
-    if (gone === undefined) return this.#giveVotes(state, now);
+    if (gone === undefined) return this.#addVoters(state, now);
     raft.proposeMembership({ kind: "removeLearner", id: gone.id }, now);
     return true;
   }
@@ -145,38 +145,38 @@ export class VoterChanges {
     const { voters, learners } = status.membership;
     const lost = this.#absences.of(status, state, now);
     if (lost.gone.length + lost.wiped.length + lost.leaving.length === 0) return false;
-    const activeSince = after(now, -silenceMs);
-    const isAble = ({ id }: GroupMember): boolean =>
+    const activeSince = after(now, -unresponsiveMs);
+    const isEligible = ({ id }: GroupMember): boolean =>
       state.nodes.get(id)?.state === "ACTIVE" &&
       planVoters(status, self, { add: [id], remove: [], force: true }, activeSince).ok;
-    const able = learners.filter(isAble).map(({ id }) => id);
-    const step = nextVoterStep(state, { voters: voters.map(({ id }) => id), ...lost, able });
+    const eligible = learners.filter(isEligible).map(({ id }) => id);
+    const step = nextVoterStep(state, { voters: voters.map(({ id }) => id), ...lost, eligible });
     if (step === undefined) return false;
     const plan = planVoters(status, self, { ...step, force: false }, activeSince);
     if (!plan.ok) return false;
     const begun = raft.proposeMembership({ kind: "changeVoters", voters: plan.voters }, now);
-    if (!begun.ok && begun.reason === "LEADER_LEAVES") this.#handOver(now, plan.voters);
+    if (!begun.ok && begun.reason === "LEADER_LEAVES") this.#transferLeadership(now, plan.voters);
     return true;
   }
 
   /** Adds voters until there are enough, unless operators control the voters (R11). */
-  #giveVotes(state: ControlState, now: Instant): boolean {
+  #addVoters(state: ControlState, now: Instant): boolean {
     // ⚑ operators-voters-stay
     if (state.clusterVersion < settingsVersion || state.settings.autoVoters === false) return false;
     const { raft, self } = this.#options;
     const status = raft.status();
     const voters = status.membership.voters.map(({ id }) => id);
     if (state.settings.autoVoters === undefined) {
-      this.#decide(this.#areFirst(voters), now);
+      this.#setAutoVoters(this.#areInitialVoters(voters), now);
       return false;
     }
-    const activeSince = after(now, -silenceMs);
+    const activeSince = after(now, -unresponsiveMs);
     const candidates = status.membership.learners.flatMap(({ id }) => {
       const request = { add: [id], remove: [], force: true };
       return planVoters(status, self, request, activeSince).ok ? [id] : [];
     });
     const add = nextVoters(state, voters, candidates);
-    if (add.length === 0) return this.#spreadVotes(state, candidates, now);
+    if (add.length === 0) return this.#spreadVoters(state, candidates, now);
     const plan = planVoters(status, self, { add, remove: [], force: false }, activeSince);
     if (!plan.ok) return false;
     return raft.proposeMembership({ kind: "changeVoters", voters: plan.voters }, now).ok;
@@ -185,7 +185,7 @@ export class VoterChanges {
   /**
    * Moves a voter to suit the current or requested home region, or out of an overrepresented zone.
    */
-  #spreadVotes(
+  #spreadVoters(
     { nodes, settings, clusterVersion }: ControlState,
     candidates: readonly NodeId[],
     now: Instant,
@@ -201,10 +201,10 @@ export class VoterChanges {
     const swap = forHome ?? nextZoneSwap(wanted, voters, candidates, self);
     if (swap === undefined) return false;
     const request = { add: [swap.add], remove: [swap.remove], force: false };
-    const plan = planVoters(status, self, request, after(now, -silenceMs));
+    const plan = planVoters(status, self, request, after(now, -unresponsiveMs));
     if (!plan.ok) return false;
     const begun = raft.proposeMembership({ kind: "changeVoters", voters: plan.voters }, now);
-    if (!begun.ok && begun.reason === "LEADER_LEAVES") this.#handOver(now, plan.voters);
+    if (!begun.ok && begun.reason === "LEADER_LEAVES") this.#transferLeadership(now, plan.voters);
     return true;
   }
 
@@ -212,7 +212,7 @@ export class VoterChanges {
    * Whether the voters are still the initial ones. If not, operators have changed them before the
    * setting existed.
    */
-  #areFirst(voters: readonly NodeId[]): boolean {
+  #areInitialVoters(voters: readonly NodeId[]): boolean {
     const { node } = this.#options;
     const first = node.founders.length > 0 ? node.founders : node.voters.map(({ id }) => id);
     const isSame = first.length === voters.length && first.every((id) => voters.includes(id));
@@ -220,9 +220,9 @@ export class VoterChanges {
   }
 
   /** Records whether votes are assigned automatically, and waits until that is applied. */
-  #decide(autoVoters: boolean, now: Instant): void {
+  #setAutoVoters(autoVoters: boolean, now: Instant): void {
     if (now < this.#decidedUntil) return;
-    this.#decidedUntil = after(now, silenceMs);
+    this.#decidedUntil = after(now, unresponsiveMs);
     const change = { leaseMs: undefined, copies: undefined, autoUpgrade: undefined, autoVoters };
     this.#options.propose({ kind: "change-settings", change });
   }
@@ -239,20 +239,20 @@ export class VoterChanges {
     const removed = voters.find(isGone);
     if (removed === undefined) return false;
     const staying = voters.filter((one) => !isGone(one)).map(({ id }) => id);
-    const able = learners.filter((one) => !isGone(one)).map(({ id }) => id);
-    const ranked = bySpread(state, staying, able);
+    const eligible = learners.filter((one) => !isGone(one)).map(({ id }) => id);
+    const ranked = bySpread(state, staying, eligible);
     // Some nodes may be caught up before they are registered.
-    const rest = able.filter((id) => !ranked.includes(id));
+    const rest = eligible.filter((id) => !ranked.includes(id));
     const successors = [...ranked, ...rest].map((id) => [id]);
     for (const add of successors.length > 0 ? successors : [[]]) {
       const request = { add, remove: [removed.id], force: false };
-      const plan = planVoters(status, self, request, after(now, -silenceMs));
+      const plan = planVoters(status, self, request, after(now, -unresponsiveMs));
       if (!plan.ok) continue;
       const begun = raft.proposeMembership({ kind: "changeVoters", voters: plan.voters }, now);
       if (begun.ok || begun.reason !== "LEADER_LEAVES") return true;
       // The only voter cannot transfer leadership, so its successor first becomes a second voter.
       const stays = voters.some(({ id }) => plan.voters.includes(id));
-      if (stays) this.#handOver(now, plan.voters);
+      if (stays) this.#transferLeadership(now, plan.voters);
       else raft.proposeMembership({ kind: "changeVoters", voters: [self, ...add] }, now);
       return true;
     }
@@ -281,9 +281,9 @@ export class VoterChanges {
         `cannot promote ${removed}: it was removed from the cluster`,
       );
     }
-    const plan = planVoters(status, self, request, after(now, -silenceMs));
+    const plan = planVoters(status, self, request, after(now, -unresponsiveMs));
     if (!plan.ok) return new CacheError("CONFLICT", plan.reason);
-    this.#takeOver();
+    this.#disableAutoVoters();
     const begun = raft.proposeMembership({ kind: "changeVoters", voters: plan.voters }, now);
     if (begun.ok) return undefined;
     if (begun.reason !== "LEADER_LEAVES") {
@@ -296,20 +296,20 @@ export class VoterChanges {
         `${text}; add ${request.add.join(", ")} first, then remove ${self}`,
       );
     }
-    this.#handOver(now, plan.voters);
+    this.#transferLeadership(now, plan.voters);
     return new CacheError("NO_LEADER", `${self} must transfer Raft leadership first`);
   }
 
   /** Records that an operator controls the voters from now on, before the change itself. */
-  #takeOver(): void {
+  #disableAutoVoters(): void {
     const { clusterVersion, settings } = this.#options.state();
     if (clusterVersion < settingsVersion || settings.autoVoters === false) return;
     this.#decidedUntil = longAgo;
-    this.#decide(false, this.#options.clock.now());
+    this.#setAutoVoters(false, this.#options.clock.now());
   }
 
   /** Transfers leadership to the remaining voter with the longest log. */
-  #handOver(
+  #transferLeadership(
     now: Instant,
     stay: readonly NodeId[] = this.#options.raft.membership().voters.map(({ id }) => id),
   ): void {

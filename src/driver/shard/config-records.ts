@@ -67,8 +67,9 @@ export class ConfigLog {
 export function namespaceUpdate(after: Namespaces, before: Namespaces): NamespaceUpdate {
   const [now, then] = [SortedMap.of(after), SortedMap.of(before)];
   const removed: NamespaceId[] = [];
-  for (const [name, { id }] of then.unlike(now)) if (now.get(name)?.id !== id) removed.push(id);
-  return { changed: Array.from(now.unlike(then), ([, record]) => record), removed };
+  for (const [name, { id }] of then.changedFrom(now))
+    if (now.get(name)?.id !== id) removed.push(id);
+  return { changed: Array.from(now.changedFrom(then), ([, record]) => record), removed };
 }
 
 /** A full update, for a shard whose logged namespaces are unknown. */

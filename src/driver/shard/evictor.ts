@@ -101,7 +101,7 @@ export class Evictor {
       this.#mayRetryWrites ||= hasLeft;
     }
     if (this.trims.left <= 0) return;
-    this.#engine.endCrowding();
+    this.#engine.finishEviction();
     if (!this.#mayRetryWrites) return;
     this.#mayRetryWrites = false;
     this.#memory.accounts.forgetRequests();

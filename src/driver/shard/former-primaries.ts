@@ -6,14 +6,14 @@ import type { NodeId, Slot } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import type { Shard, SlotRange } from "../../model/shard-map.js";
 
-type Former = { readonly node: NodeId; readonly slots: SlotRange; readonly until: Instant };
+type FormerPrimary = { readonly node: NodeId; readonly slots: SlotRange; readonly until: Instant };
 
 /** Enough for every shard of the largest map to change its primary twice. */
-const formersMax = 2 * limits.shardsMax;
+const entriesMax = 2 * limits.shardsMax;
 
 export class FormerPrimaries {
   /** The oldest first. */
-  readonly #formers: Former[] = [];
+  readonly #entries: FormerPrimary[] = [];
 
   /** Records the primaries that lose slots in a map change. The entries expire at `until`. */
   follow(next: readonly Shard[], before: readonly Shard[], until: Instant): void {
@@ -23,14 +23,14 @@ export class FormerPrimaries {
       const { slots, primary } = was;
       const hasSameSlots = is?.slots.lo === slots.lo && is.slots.hi === slots.hi;
       if (hasSameSlots && is.primary?.node === primary.node) continue;
-      this.#formers.push({ node: primary.node, slots, until });
+      this.#entries.push({ node: primary.node, slots, until });
     }
-    const surplus = this.#formers.length - formersMax;
-    if (surplus > 0) this.#formers.splice(0, surplus);
+    const surplus = this.#entries.length - entriesMax;
+    if (surplus > 0) this.#entries.splice(0, surplus);
   }
 
   of(slot: Slot, now: Instant): ReadonlySet<NodeId> {
-    const formers = this.#formers;
+    const formers = this.#entries;
     formers.splice(0, formers.findLastIndex(({ until }) => until <= now) + 1);
     const nodes = new Set<NodeId>();
     for (const { node, slots } of formers) {

@@ -40,7 +40,7 @@ export class IncomingFrames {
     // ⚑ memory-of-copies
     allowances.learn(node, frame.allowance);
     const { number, answer, messages } = frame;
-    if (answer !== undefined) frames.redeem(from, answer, (ack) => this.#take(from, ack, now));
+    if (answer !== undefined) frames.expandAck(from, answer, (ack) => this.#take(from, ack, now));
     if (number) this.#takeNumbered(from, number, messages, now);
     else for (const message of messages) this.#take(from, message, now);
     // Callers wait for acknowledgements, so these do not wait for the end of the turn.
@@ -66,7 +66,7 @@ export class IncomingFrames {
       driver?.receive(from, message, now);
       const mayBeAwaited = driver?.replica.isAckAwaited === true;
       // ⚑ answer-names-what-was-not-applied
-      const isAcked = driver?.replica.yieldAck(from, message) === true;
+      const isAcked = driver?.replica.coalesceAck(from, message) === true;
       if (isAcked) isAwaited ||= mayBeAwaited;
       else {
         exceptions ??= [];
@@ -76,7 +76,7 @@ export class IncomingFrames {
       if (driver !== undefined) this.#resume(driver);
     }
     if (appends === (exceptions?.length ?? 0)) return;
-    this.#parts.frames.owe(from, number, exceptions, isAwaited);
+    this.#parts.frames.queueAck(from, number, exceptions, isAwaited);
   }
 
   #take(from: Member, message: ReplicationMessage, now: Instant): void {
@@ -93,6 +93,6 @@ export class IncomingFrames {
    */
   #resume(driver: ShardDriver): void {
     if (driver.replica.isAckAwaited) this.#parts.drain(driver);
-    else if (driver.isResting || driver.replica.isBusy) this.#parts.drainSoon(driver);
+    else if (driver.skipsTicks || driver.replica.isBusy) this.#parts.drainSoon(driver);
   }
 }

@@ -61,6 +61,6 @@ export class LeaderRequests {
     // After a later change of the shard, the request may refer to a replica that has since
     // rejoined.
     // ⚑ drop-as-meant
-    if (record?.configVersion === configVersion) replica?.doWithout(member, now);
+    if (record?.configVersion === configVersion) replica?.removeFromInSync(member, now);
   }
 }

@@ -10,7 +10,7 @@ import type { NamespaceId, NodeId, Slot } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import type { Shard } from "../../model/shard-map.js";
 import type { Clock } from "../../ports/clock.js";
-import type { CallServer, PeerCalls } from "../peer-calls.js";
+import type { CallHandler, PeerCalls } from "../peer-calls.js";
 import { FormerPrimaries } from "./former-primaries.js";
 
 const endedLoadShape = struct({
@@ -61,7 +61,7 @@ export class LoadEnds {
   }
 
   /** Handles a later primary's report that a load has ended. */
-  readonly onLoadEnded: CallServer = ({ payload, reply }) => {
+  readonly onLoadEnded: CallHandler = ({ payload, reply }) => {
     if (this.#free(endedLoad.decode(payload))) this.#options.wake();
     reply(emptyBytes);
   };

@@ -98,7 +98,7 @@ const smallOutcomeBytes = 64 * 1024;
 /** The replication log's overhead per change, excluding key and value. */
 const changeBytes = 96;
 /** The maximum number of blocked writes resumed per turn. */
-const resumedAtOnce = 512;
+const resumedPerTurn = 512;
 
 export class LongSteps {
   /** Incremented whenever a request is accepted without taking effect immediately. */
@@ -228,9 +228,9 @@ export class LongSteps {
   /** Resumes blocked writes before the next operation can lock their keys again. */
   #advance(): void {
     if (this.#writes.running === undefined) this.#options.logMemory.unprepare();
-    const resumed = this.#blocked.take(undefined, resumedAtOnce, (by) => !this.#isRunning(by));
+    const resumed = this.#blocked.take(undefined, resumedPerTurn, (by) => !this.#isRunning(by));
     for (const { primary, request, call } of resumed) this.#execute(primary, request, call);
-    if (resumed.length === resumedAtOnce) {
+    if (resumed.length === resumedPerTurn) {
       this.#advanceSoon();
       return;
     }

@@ -18,7 +18,7 @@ import type { MergedReplica } from "../../replication/replica.js";
 import type { ShardDriver } from "./shard-driver.js";
 
 /** A merged shard and the local replicas of all its sources. */
-export type Joining = {
+export type LocalMerge = {
   readonly shard: Shard;
   readonly merge: Merge;
   readonly parts: readonly (MergedPart & { readonly copy: ShardDriver })[];
@@ -28,11 +28,11 @@ export type Joining = {
  * The merges that this process can perform, sorted by id so that each id is free when needed.
  * @param replaced the replicas of shards that no longer exist
  */
-export function joiningsOf(
+export function localMergesOf(
   replaced: readonly ShardDriver[],
   shards: readonly Shard[],
   self: Member,
-): readonly Joining[] {
+): readonly LocalMerge[] {
   return shards.flatMap((shard) => {
     const { merge } = shard;
     if (merge?.epoch !== shard.coldEpoch || !hasMember(holdersOf(shard), self)) return [];
@@ -60,7 +60,7 @@ function isReleased({ replica }: ShardDriver, part: MergedPart): boolean {
 /** Combines the source stores, and returns the merged replica's starting position. */
 export function join(
   engine: CacheEngine,
-  { shard, merge, parts }: Joining,
+  { shard, merge, parts }: LocalMerge,
   now: Instant,
 ): { readonly store: ShardStore; readonly merged: MergedReplica } {
   const histories = parts.map(({ copy, slots, behindMs }) => {

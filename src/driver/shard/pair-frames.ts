@@ -7,7 +7,7 @@ import type { NodeId } from "../../model/ids.js";
 import type { Member } from "../../model/shard-map.js";
 import type { PeerTransport } from "../../ports/peer-transport.js";
 import { FrameEncoder } from "../../replication/codec.js";
-import type { Ack, ReplicationMessage, Result } from "../../replication/message.js";
+import type { Ack, FrameAck, ReplicationMessage } from "../../replication/message.js";
 import { Ledger, PendingAck } from "../../replication/pair-stream.js";
 
 /** A frame is sent before the end of the turn once it reaches this size. */
@@ -21,7 +21,7 @@ const numberedSince = 3;
 type Pair = {
   readonly other: Member;
   readonly ledger: Ledger;
-  readonly owed: PendingAck;
+  readonly pendingAcks: PendingAck;
   /** The frame to send at the end of this turn. */
   frame: FrameEncoder | undefined;
 };
@@ -36,7 +36,7 @@ export class PairFrames {
   readonly #sending: Pair[] = [];
   readonly #spare: FrameEncoder[] = [];
   #isNumbered = false;
-  #mayOweAcks = false;
+  #mayHavePendingAcks = false;
 
   constructor(
     self: Member,
@@ -48,7 +48,7 @@ export class PairFrames {
     this.#allowances = allowances;
   }
 
-  speak(version: ClusterVersion): void {
+  setClusterVersion(version: ClusterVersion): void {
     // ⚑ frames-are-numbered-once-all-understand
     const isNumbered = version >= numberedSince;
     // The ledger must have all appends of a frame, or none.
@@ -66,28 +66,28 @@ export class PairFrames {
   };
 
   /** Expands a frame acknowledgement into per-shard acks. */
-  redeem(from: Member, response: Result, take: (ack: Ack) => void): void {
-    this.#pairWith(from).ledger.redeem(response, take);
+  expandAck(from: Member, response: FrameAck, take: (ack: Ack) => void): void {
+    this.#pairWith(from).ledger.expandAck(response, take);
   }
 
   /**
    * Queues a frame's acknowledgement, to be sent with the next frame to that process.
-   * @param isAwaited whether the acknowledgement is too urgent to leave to {@link respondToAll}
+   * @param isAwaited whether the acknowledgement is too urgent to leave to {@link flushAcks}
    */
-  owe(to: Member, number: number, exceptions: number[] | undefined, isAwaited: boolean): void {
+  queueAck(to: Member, number: number, exceptions: number[] | undefined, isAwaited: boolean): void {
     const pair = this.#pairWith(to);
-    if (!pair.owed.extendsTo(number)) this.#send(pair, pair.frame ?? this.#beginFrame(pair));
-    pair.owed.add(number, exceptions);
-    this.#mayOweAcks = true;
+    if (!pair.pendingAcks.extendsTo(number)) this.#send(pair, pair.frame ?? this.#beginFrame(pair));
+    pair.pendingAcks.add(number, exceptions);
+    this.#mayHavePendingAcks = true;
     if (isAwaited && pair.frame === undefined) this.#beginFrame(pair);
   }
 
   /** Sends all pending acknowledgements at the end of this turn. */
-  respondToAll(): void {
-    if (!this.#mayOweAcks) return;
-    this.#mayOweAcks = false;
+  flushAcks(): void {
+    if (!this.#mayHavePendingAcks) return;
+    this.#mayHavePendingAcks = false;
     for (const pair of this.#pairs.values()) {
-      if (pair.owed.isOwed && pair.frame === undefined) this.#beginFrame(pair);
+      if (pair.pendingAcks.isPending && pair.frame === undefined) this.#beginFrame(pair);
     }
   }
 
@@ -95,7 +95,7 @@ export class PairFrames {
     for (let pair = this.#sending.pop(); pair !== undefined; pair = this.#sending.pop()) {
       const { frame } = pair;
       if (frame === undefined) continue;
-      if (frame.length > 0 || pair.owed.isOwed) this.#send(pair, frame);
+      if (frame.length > 0 || pair.pendingAcks.isPending) this.#send(pair, frame);
       pair.frame = undefined;
       if (this.#spare.length < framesRetainedMax) this.#spare.push(frame);
     }
@@ -111,7 +111,7 @@ export class PairFrames {
     const latest = this.#pairs.get(other.node);
     // ⚑ ledger-is-of-one-process
     if (latest?.other.incarnation === other.incarnation) return latest;
-    const pair = { other, ledger: new Ledger(), owed: new PendingAck(), frame: undefined };
+    const pair = { other, ledger: new Ledger(), pendingAcks: new PendingAck(), frame: undefined };
     const isLater = latest === undefined || latest.other.incarnation < other.incarnation;
     if (isLater) this.#pairs.set(other.node, pair);
     return pair;
@@ -123,13 +123,13 @@ export class PairFrames {
     return pair.frame;
   }
 
-  #send({ other, ledger, owed }: Pair, frame: FrameEncoder): void {
+  #send({ other, ledger, pendingAcks }: Pair, frame: FrameEncoder): void {
     const payload = frame.finish({
       from: this.#self.incarnation,
       to: other.incarnation,
       allowance: this.#allowances.own,
       number: ledger.endFrame(),
-      answer: owed.take(),
+      answer: pendingAcks.take(),
     });
     this.#transport.send(other.node, "bulk", { kind: "replication", payload });
     frame.release();

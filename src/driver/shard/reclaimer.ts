@@ -9,7 +9,7 @@ import type { Timers } from "../../ports/timers.js";
 /** Ticks between two checks while there is nothing to free. */
 const ticksPerStep = 2;
 /** The maximum number of replicas checked in one step. */
-const lookedAtOnce = 5;
+const replicasPerStep = 5;
 /**
  * The time limit of a step. An item count would not do, because the first thousand items that a
  * process frees take twenty times as long as later ones.
@@ -21,7 +21,7 @@ const itemsPerCheck = 1024;
 /**
  * A replica is assumed to have a backlog if at least this fraction of the checked items was dead.
  */
-const richShare = 1 / 8;
+const backlogRatio = 1 / 8;
 /**
  * The pause between steps if all checked items are freed. Four times as long if only half of them
  * are, and so on, since checking live items gains little.
@@ -29,8 +29,8 @@ const richShare = 1 / 8;
 const pauseMs: Duration = 1;
 const pauseMsMax: Duration = 20;
 /** The count and time limits on engine maintenance steps per tick. */
-const tidyStepsMax = 64;
-const tidyMs: Duration = 1;
+const maintenanceStepsMax = 64;
+const maintenanceMs: Duration = 1;
 
 export type ReclaimerOptions = {
   /** The shards with a replica here. */
@@ -53,7 +53,7 @@ export class Reclaimer {
    * Replicas to check before the next tick. Items that expire together are usually in all replicas.
    */
   #left = 0;
-  #isResting = false;
+  #isIdle = false;
   #needsMaintenance = false;
   #isUrgent = false;
   #ticks = 0;
@@ -67,7 +67,7 @@ export class Reclaimer {
 
   /** Whether there was more to free or compact than fits in one tick. */
   get isBusy(): boolean {
-    return this.#isResting || this.#needsMaintenance;
+    return this.#isIdle || this.#needsMaintenance;
   }
 
   /**
@@ -76,15 +76,15 @@ export class Reclaimer {
    */
   tick(ticks = 1): void {
     const { clock, tidy } = this.#options;
-    if (!this.#isResting) this.#ticks += ticks;
+    if (!this.#isIdle) this.#ticks += ticks;
     const steps = Math.floor(this.#ticks / ticksPerStep);
     this.#ticks %= ticksPerStep;
-    if (steps > 0) this.#step(steps * lookedAtOnce);
-    const until = after(clock.now(), tidyMs);
+    if (steps > 0) this.#step(steps * replicasPerStep);
+    const until = after(clock.now(), maintenanceMs);
     this.#needsMaintenance = tidy();
     for (
       let done = 1;
-      done < tidyStepsMax && this.#needsMaintenance && clock.now() < until;
+      done < maintenanceStepsMax && this.#needsMaintenance && clock.now() < until;
       done++
     ) {
       this.#needsMaintenance = tidy();
@@ -92,7 +92,7 @@ export class Reclaimer {
   }
 
   /** Checks replicas until one has a backlog, and reschedules itself if one was found recently. */
-  #step(visitsMax = lookedAtOnce): void {
+  #step(visitsMax = replicasPerStep): void {
     const until = after(this.#options.clock.now(), stepMs);
     this.#scanned = 0;
     this.#freed = 0;
@@ -100,11 +100,11 @@ export class Reclaimer {
     const shards = [...this.#options.shards()];
     for (let visits = 0; visits < visitsMax && !this.#check(shards, until); visits++);
     if (this.#left <= 0 && !this.#isUrgent) return;
-    this.#isResting = true;
-    const lookedPerFreed = this.#isUrgent ? 1 : this.#scanned / Math.max(1, this.#freed);
-    const rest = Math.min(pauseMsMax, pauseMs * Math.max(1, lookedPerFreed) ** 2);
+    this.#isIdle = true;
+    const scannedPerFreed = this.#isUrgent ? 1 : this.#scanned / Math.max(1, this.#freed);
+    const rest = Math.min(pauseMsMax, pauseMs * Math.max(1, scannedPerFreed) ** 2);
     this.#options.timers.after(rest, () => {
-      this.#isResting = false;
+      this.#isIdle = false;
       this.#step();
     });
   }
@@ -113,19 +113,19 @@ export class Reclaimer {
   #check(shards: readonly ShardId[], until: Instant): boolean {
     const { clock, reclaim } = this.#options;
     const shard = shards[this.#next];
-    let isRich = false;
+    let hasBacklog = false;
     for (let items = 0; shard !== undefined && items < itemsPerCheck; items += itemsPerQuickScan) {
       const freed = reclaim(shard, itemsPerQuickScan);
       this.#scanned += itemsPerQuickScan;
       this.#freed += freed;
-      isRich = freed >= itemsPerQuickScan * richShare;
-      if (clock.now() >= until || !(isRich || this.#isUrgent)) break;
+      hasBacklog = freed >= itemsPerQuickScan * backlogRatio;
+      if (clock.now() >= until || !(hasBacklog || this.#isUrgent)) break;
     }
-    if (isRich) this.#left = shards.length;
+    if (hasBacklog) this.#left = shards.length;
     else {
       this.#left--;
       this.#next = this.#next + 1 < shards.length ? this.#next + 1 : 0;
     }
-    return isRich || clock.now() >= until;
+    return hasBacklog || clock.now() >= until;
   }
 }

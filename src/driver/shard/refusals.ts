@@ -42,10 +42,10 @@ export function staleRead(why: HeldFailure): CacheError {
         "DEADLINE_EXCEEDED",
         "timed out waiting for replicas to acknowledge the data that was read",
       )
-    : changedHands();
+    : primaryChangedError();
 }
 
-export function changedHands(): CacheError {
+export function primaryChangedError(): CacheError {
   return new CacheError("STALE_EPOCH", "the primary changed during the read");
 }
 

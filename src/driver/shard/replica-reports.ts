@@ -54,7 +54,7 @@ export class ReplicaReports {
       submit({ kind: "change-in-sync", expect, by: self, inSync }, false);
     }
     for (const loss of ready.lossReports) {
-      if (this.#owesReport(shard, loss.fromEpoch)) {
+      if (this.#isReportDue(shard, loss.fromEpoch)) {
         submit({ kind: "report-loss", shard, by: self, ...loss }, true);
       }
       if (loss.lostCount === 0) continue;
@@ -89,7 +89,7 @@ export class ReplicaReports {
   }
 
   /** Whether a loss record still needs this process's count. None does after a handover. */
-  #owesReport(shard: ShardId, fromEpoch: Epoch): boolean {
+  #isReportDue(shard: ShardId, fromEpoch: Epoch): boolean {
     return this.losses.some(
       (loss) =>
         loss.shard === shard &&

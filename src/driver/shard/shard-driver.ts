@@ -4,7 +4,7 @@
 import { assert } from "../../base/assert.js";
 import { type Instant, longAgo } from "../../base/time.js";
 import type { ControlState } from "../../control/state/control-state.js";
-import { cutOf } from "../../control/state/operation.js";
+import { splitSlotOf } from "../../control/state/operation.js";
 import type { DataRecord } from "../../model/data-record.js";
 import type {
   DataRequest,
@@ -68,7 +68,7 @@ export class ShardDriver {
   /** Whether this driver is queued to have its effects performed. */
   isListed = false;
   /** Whether {@link isIdle} has held since the last tick, so that ticks can be less frequent. */
-  isResting = false;
+  skipsTicks = false;
   /** This replica's fast path for plain gets and sets. */
   readonly fastPath: ShardFastPath;
   /** The time by which all earlier primaries are certain to have stopped serving. */
@@ -94,7 +94,7 @@ export class ShardDriver {
   /** The last sequence as of the previous tick. */
   #tickedTo: Sequence = noSequence;
   /** The slot where the shard is split once it is released. */
-  #cutAt: Slot | undefined;
+  #splitSlot: Slot | undefined;
   /** Whether an earlier primary may still skip tag invalidations. */
   #followsSkips = false;
 
@@ -229,10 +229,10 @@ export class ShardDriver {
     const wasPrimary = this.#isPrimary();
     this.#nodes = state.nodes;
     this.#record = shard;
-    this.#cutAt = cutOf(state.underWay, shard);
+    this.#splitSlot = splitSlotOf(state.underWay, shard);
     this.journal.configure(shard, state.settings.journal);
     this.replica.configure(shard, now);
-    this.store.countFor(this.#isPrimary(), this.replica.releasing());
+    this.store.setPrimary(this.#isPrimary(), this.replica.releasing());
     // ⚑ parked-end-with-epoch
     if (wasPrimary && (newEpoch || !this.#isPrimary())) this.stop();
     if (newEpoch) this.#configs.beginEpoch();
@@ -303,12 +303,12 @@ export class ShardDriver {
     if (request.kind === "refused") return this.#settleRefused(request, call);
     if (request.kind === "load" || request.kind === "step") this.fastPath.mayBeAwaited = true;
     if (request.kind === "load") {
-      const isTaken = this.#loads.ask(request, call);
+      const isTaken = this.#loads.request(request, call);
       // An idle replica ticks too rarely for waiting requests.
       if (this.#loads.isAwaited) this.#options.dirty(this);
       return isTaken;
     }
-    if (request.kind === "fill") this.#loads.returned(request);
+    if (request.kind === "fill") this.#loads.onLoadDone(request);
     // Replicas cannot advance their load stamps, so the next load would be rejected as well.
     // ⚑ rejected-load-advances-stamp
     if (request.kind === "set" && request.loadStamp !== undefined)
@@ -356,8 +356,8 @@ export class ShardDriver {
     const reply = this.#replyTo(request, hit, now);
     if (!hit && request.loader !== undefined) {
       const { key, loader } = request;
-      const takesStale = loader === "takes-stale";
-      const found = this.store.readStale(namespace.id, key, shardTime, this.#read, takesStale);
+      const acceptsStale = loader === "takes-stale";
+      const found = this.store.readStale(namespace.id, key, shardTime, this.#read, acceptsStale);
       if (found === "negative") return { ...reply, status: "NEGATIVE" };
       if (found === "stale") return { ...this.#getReply(true, now), status: "STALE", ttlMs: 0 };
     }
@@ -464,7 +464,7 @@ export class ShardDriver {
   }
 
   /** Removes a replica from the in-sync set at the leader's request. */
-  doWithout(member: Member, now: Instant): void {
+  removeFromInSync(member: Member, now: Instant): void {
     this.replica.shrink(member, now);
     this.#options.dirty(this);
   }
@@ -474,9 +474,9 @@ export class ShardDriver {
     if (!this.replica.isPrimary()) return;
     // ⚑ release-ends-plain-requests
     this.fastPath.withdraw();
-    if (this.#cutAt !== undefined) this.#append([{ kind: "split", at: this.#cutAt }], now);
+    if (this.#splitSlot !== undefined) this.#append([{ kind: "split", at: this.#splitSlot }], now);
     this.replica.beginRelease(operation, now);
-    this.store.countFor(true, true);
+    this.store.setPrimary(true, true);
     this.#options.dirty(this);
   }
 
@@ -563,8 +563,8 @@ export class ShardDriver {
 
   #appended(records: readonly DataRecord[], now: Instant): void {
     if (this.fastPath.mayBeAwaited) {
-      this.#loads.noted(records, now);
-      this.#waits.noted(records, now);
+      this.#loads.onRecords(records, now);
+      this.#waits.onRecords(records, now);
     }
     this.#options.dirty(this);
   }

@@ -7,7 +7,7 @@ import type { ShardId } from "../../model/ids.js";
 import type { LogFields, Logger } from "../../ports/logger.js";
 
 /** The window in which events of one kind are aggregated. */
-const gatherMs = 1000;
+const windowMs = 1000;
 
 type Level = "debug" | "info" | "warn";
 type Group = {
@@ -48,7 +48,7 @@ export class ShardEvents {
       level,
       message,
       fields,
-      dueAt: after(now, gatherMs),
+      dueAt: after(now, windowMs),
       shards: [],
       counts: {},
     };

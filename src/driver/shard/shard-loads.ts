@@ -19,7 +19,7 @@ import type { ReadResult, ShardStore } from "../../model/shard-store.js";
 import { slotOf } from "../../model/slot.js";
 import type { Replica } from "../../replication/replica.js";
 import type { LoadEnds } from "./load-ends.js";
-import { changedHands, unknownNamespace } from "./refusals.js";
+import { primaryChangedError, unknownNamespace } from "./refusals.js";
 import type { ShardCall } from "./shard-call.js";
 
 /**
@@ -73,7 +73,7 @@ type Waiting = {
 };
 
 /** A granted load lease, with a permit if the origin has a limit. */
-type Given = {
+type GrantedLease = {
   readonly request: LoadRequest;
   readonly lease: Sequence;
   readonly origin: Origin | undefined;
@@ -87,7 +87,7 @@ type Decision =
       readonly kind: "answer";
       readonly reply: GetReply;
       readonly need: number;
-      readonly given?: Given | undefined;
+      readonly given?: GrantedLease | undefined;
     };
 
 type LoadOutcome = "hit" | "stale" | "negative" | "miss";
@@ -114,7 +114,7 @@ export class ShardLoads {
   /** The key hashes whose waiters must be retried. */
   readonly #woken = new Set<number>();
   /** Leases that could not be delivered to their callers. */
-  #undelivered: Given[] = [];
+  #undelivered: GrantedLease[] = [];
   #now: Instant = longAgo;
 
   constructor(options: ShardLoadsOptions) {
@@ -124,7 +124,7 @@ export class ShardLoads {
   /**
    * Responds to a load request, now or later. Returns false when this replica may not serve now.
    */
-  ask(request: LoadRequest, call: ShardCall): boolean {
+  request(request: LoadRequest, call: ShardCall): boolean {
     const decision = this.#decide(request, call.now);
     if (decision.kind !== "wait") return this.#finish(decision, call);
     if (this.#wait(request, call)) decision.origin?.await(this.#addressOf(request), call.now);
@@ -132,7 +132,7 @@ export class ShardLoads {
   }
 
   /** Handles the completion of a load, whether or not its value can be stored. */
-  returned(fill: FillRequest): void {
+  onLoadDone(fill: FillRequest): void {
     const { store, origins, loadEnds } = this.#options;
     const namespace = store.resolve(fill.namespace)?.id;
     if (namespace === undefined || origins.of(namespace) === undefined) return;
@@ -156,7 +156,7 @@ export class ShardLoads {
   }
 
   /** Wakes callers whose key was written, or whose awaited lease has ended. */
-  noted(records: readonly DataRecord[], now: Instant): void {
+  onRecords(records: readonly DataRecord[], now: Instant): void {
     if (this.#queues.size === 0) return;
     this.#now = now;
     for (const record of records.flatMap(recordsIn)) {
@@ -233,7 +233,7 @@ export class ShardLoads {
     this.#woken.clear();
     for (const { call } of queues.flat()) {
       this.#options.waiters.leave();
-      call.respond({ ok: false, error: changedHands() });
+      call.respond({ ok: false, error: primaryChangedError() });
     }
   }
 
@@ -270,10 +270,10 @@ export class ShardLoads {
       const leading = { lease: { stamp, leaseMs }, ...reply, loadStamp: stamp };
       return { kind: "answer", reply: leading, need, given: { request, lease: stamp, origin } };
     }
-    const lacks = outcome === "miss" || (outcome === "stale" && !request.acceptStale);
-    if (right.kind === "taken" && lacks && mayWait) return { kind: "wait" };
+    const isMissing = outcome === "miss" || (outcome === "stale" && !request.acceptStale);
+    if (right.kind === "taken" && isMissing && mayWait) return { kind: "wait" };
     // No load may bypass the budget, even if loads keep failing.
-    if (origin !== undefined && lacks) {
+    if (origin !== undefined && isMissing) {
       return { kind: "wait", origin: right.kind === "taken" ? undefined : origin };
     }
     return { kind: "answer", reply, need };
@@ -283,8 +283,8 @@ export class ShardLoads {
     const { store, read } = this.#options;
     if (store.read(id, key, time, read)) return "hit";
     const revealed = read.reveals;
-    const takesStale = acceptStale || lease === "if-miss-or-stale";
-    const outcome = store.readStale(id, key, time, read, takesStale);
+    const acceptsStale = acceptStale || lease === "if-miss-or-stale";
+    const outcome = store.readStale(id, key, time, read, acceptsStale);
     if (read.reveals < revealed) read.reveals = revealed;
     return outcome;
   }
@@ -312,7 +312,7 @@ export class ShardLoads {
   }
 
   /** Starts the load's timer when the lease is delivered, which may have to wait for replicas. */
-  #startOnDelivery(call: ShardCall, given: Given, { lease }: GetReply): ShardCall {
+  #startOnDelivery(call: ShardCall, granted: GrantedLease, { lease }: GetReply): ShardCall {
     const { settings } = this.#options;
     return {
       ...call,
@@ -320,17 +320,17 @@ export class ShardLoads {
         const now = later(call.now, this.#now);
         const until = after(now, loadMsMax(lease?.leaseMs ?? 0, settings) + tickMs);
         if (response.ok)
-          given.origin?.announced(this.#nameOf(given.request, given.lease), until, now);
-        else this.#revoke(given, now);
+          granted.origin?.onDelivered(this.#nameOf(granted.request, granted.lease), until, now);
+        else this.#revoke(granted, now);
         call.respond(response);
       },
     };
   }
 
   /** The caller will never receive its lease, so others would wait for a load that never runs. */
-  #revoke(given: Given, now: Instant): void {
-    given.origin?.end(this.#nameOf(given.request, given.lease), "unused", now);
-    this.#undelivered.push(given);
+  #revoke(granted: GrantedLease, now: Instant): void {
+    granted.origin?.end(this.#nameOf(granted.request, granted.lease), "unused", now);
+    this.#undelivered.push(granted);
   }
 
   /** Revokes undelivered leases once this replica serves again. */
@@ -387,16 +387,17 @@ export class ShardLoads {
   #serve(hash: number, now: Instant): void {
     const queue = this.#queues.get(hash);
     if (queue !== undefined) this.#remove(hash, queue, queue.filter(isGone));
-    let besides = this.#extraLoadersMax(hash);
+    let extraLoaders = this.#extraLoadersMax(hash);
     for (let first = queue?.[0]; queue && first !== undefined; first = queue[0]) {
       const { request } = first;
-      const mayWait = besides === 0;
+      const mayWait = extraLoaders === 0;
       const decision = this.#decide(request, now, mayWait);
       if (decision.kind === "wait") {
         decision.origin?.await(this.#addressAt(hash), now);
         return;
       }
-      if (!mayWait && decision.kind === "answer" && isAlone(decision.reply)) besides--;
+      if (!mayWait && decision.kind === "answer" && loadsWithoutLease(decision.reply))
+        extraLoaders--;
       // All callers that wait for the same value share one copy of it.
       const isForAll = decision.kind === "answer" && isFresh(decision.reply);
       const served = isForAll ? queue.filter((one) => isSameKey(one.request, request)) : [first];
@@ -416,7 +417,7 @@ export class ShardLoads {
       for (const { call } of served) call.respond(response);
     };
     const answered = this.#finish(decision, { deadline, now, respond });
-    if (!answered) respond({ ok: false, error: changedHands() });
+    if (!answered) respond({ ok: false, error: primaryChangedError() });
   }
 
   #stillLoading(request: LoadRequest, call: ShardCall): void {
@@ -425,7 +426,7 @@ export class ShardLoads {
     const originBusy = this.#originOf(request) !== undefined && !this.#isTaken(request, call.now);
     const answered = reply(request, false, call.now);
     const loading: GetReply = { ...answered, status: "LOADING", originBusy };
-    if (!answer(call, loading, 0)) call.respond({ ok: false, error: changedHands() });
+    if (!answer(call, loading, 0)) call.respond({ ok: false, error: primaryChangedError() });
   }
 
   #remove(hash: number, queue: Waiting[], gone: readonly Waiting[]): void {
@@ -483,7 +484,7 @@ function isGone({ call }: Waiting): boolean {
 }
 
 /** Whether the caller loads without a lease. */
-function isAlone({ status, lease }: GetReply): boolean {
+function loadsWithoutLease({ status, lease }: GetReply): boolean {
   return lease === undefined && status === "MISS";
 }
 

@@ -48,7 +48,7 @@ import { IncomingFrames } from "./incoming-frames.js";
 import type { LoadEnds } from "./load-ends.js";
 import type { LockGuard } from "./lock-guard.js";
 import { LongSteps } from "./long-steps.js";
-import { join, joiningsOf } from "./merged-replicas.js";
+import { join, localMergesOf } from "./merged-replicas.js";
 import { PairFrames } from "./pair-frames.js";
 import { Reclaimer } from "./reclaimer.js";
 import { ReplicaReports, type ReplicaReportsOptions } from "./replica-reports.js";
@@ -198,8 +198,8 @@ export class ShardTable {
     this.#reports.losses = next.losses;
     this.#options.locks.follow(next, before, now);
     // Set the version before applying the map, since it affects what a new primary writes.
-    this.#options.engine.speak(next.clusterVersion);
-    this.#frames.speak(next.clusterVersion);
+    this.#options.engine.setClusterVersion(next.clusterVersion);
+    this.#frames.setClusterVersion(next.clusterVersion);
     if (next.settings !== before.settings) {
       for (const driver of this.#drivers.values()) driver.changeSettings(next.settings);
     }
@@ -358,7 +358,7 @@ export class ShardTable {
     if (areAllDue || !this.isIdle) this.#tickReplicas(now, lateMs, areAllDue);
     else this.#quietTicks++;
     this.#tickedAt = now;
-    this.#frames.respondToAll();
+    this.#frames.flushAcks();
     this.memory.tick(now);
     this.#options.origins.tick(now);
     if (this.#options.origins.hasUpdates()) this.#options.onUpdate();
@@ -377,7 +377,7 @@ export class ShardTable {
   #areAllDue(now: Instant): boolean {
     if (!isSameBeat(this.#allTickedAt, now, pauseMs) || this.room.isBusy) return true;
     if (this.#dropAt.size > 0) return true;
-    return this.#contacts.isAnswerOwed(now, this.#state.settings.heartbeatMs);
+    return this.#contacts.isResponseOverdue(now, this.#state.settings.heartbeatMs);
   }
 
   /** Processes the replicas' deadlines, and determines whether all of them are idle. */
@@ -388,13 +388,13 @@ export class ShardTable {
     if (areAllDue) this.#allTickedAt = now;
     let isIdle = this.#awaited.size === 0 && !this.throttles.isBusy;
     for (const driver of this.#drivers.values()) {
-      if (driver.isResting && !areAllDue) continue;
+      if (driver.skipsTicks && !areAllDue) continue;
       // Otherwise a primary would mistake its skipped ticks for a process pause.
-      driver.replica.rest(this.#tickedAt);
+      driver.replica.recordIdle(this.#tickedAt);
       driver.tick(now);
       this.throttles.watch(driver, now);
-      driver.isResting = driver.isIdle;
-      isIdle &&= driver.isResting;
+      driver.skipsTicks = driver.isIdle;
+      isIdle &&= driver.skipsTicks;
     }
     this.#reclaimer.tick(1 + this.#quietTicks);
     this.#quietTicks = 0;
@@ -494,7 +494,7 @@ export class ShardTable {
     let overloaded = lateMs > lateTickMs;
     // An idle replica has no waiters.
     for (const driver of this.#drivers.values()) {
-      if (!driver.isResting && driver.isSlow()) overloaded = true;
+      if (!driver.skipsTicks && driver.isSlow()) overloaded = true;
     }
     return overloaded;
   }
@@ -539,14 +539,14 @@ export class ShardTable {
     });
     if (replaced.length === 0) return;
     const shards = state.shards.filter(({ id }) => !this.#awaited.has(id));
-    const joinings = joiningsOf(replaced, shards, this.#options.self);
-    const inheritances = joinings.map(({ merge, parts }) => mergedInheritance(merge, parts));
-    const used = new Set(joinings.flatMap(({ parts }) => parts.map(({ copy }) => copy)));
+    const merges = localMergesOf(replaced, shards, this.#options.self);
+    const inheritances = merges.map(({ merge, parts }) => mergedInheritance(merge, parts));
+    const used = new Set(merges.flatMap(({ parts }) => parts.map(({ copy }) => copy)));
     for (const replica of replaced) {
       if (used.has(replica)) this.#close(replica);
       else this.#drop(replica.shard);
     }
-    for (const [at, joining] of joinings.entries()) {
+    for (const [at, joining] of merges.entries()) {
       const { store, merged } = join(this.#options.engine, joining, now);
       this.#open(store, state, { merged, inheritance: inheritances[at] });
     }
@@ -664,8 +664,8 @@ export class ShardTable {
     const ready = driver.replica.ready();
     if (ready !== undefined) this.#execute(driver, ready);
     driver.settleReplies();
-    driver.isResting &&= driver.isIdle;
-    this.isIdle &&= driver.isResting;
+    driver.skipsTicks &&= driver.isIdle;
+    this.isIdle &&= driver.skipsTicks;
     return true;
   };
 

@@ -7,7 +7,7 @@ import { type DataRecord, recordsIn } from "../../model/data-record.js";
 import type { RequestIdentity, StepRequest } from "../../model/data-request.js";
 import type { ShardStore } from "../../model/shard-store.js";
 import type { StepWait } from "../../model/step.js";
-import { changedHands, overloaded } from "./refusals.js";
+import { overloaded, primaryChangedError } from "./refusals.js";
 import type { ShardCall } from "./shard-call.js";
 import type { LoadWaiters } from "./shard-loads.js";
 
@@ -57,7 +57,7 @@ export class ShardWaits {
   #sliceSteps = 0;
   #isServing = false;
   /** The waiter that is being retried. It keeps its place if it has to keep waiting. */
-  #returning: Waiting | undefined;
+  #retrying: Waiting | undefined;
   /** The last call that had to wait. */
   #latest: Waiting | undefined;
   #now: Instant = longAgo;
@@ -80,7 +80,7 @@ export class ShardWaits {
     }
     const hashes = [...new Set(keys.map((key) => store.hashOf({ namespace, key })))];
     // ⚑ resent-waiter-replaces-original
-    const original = this.#returning ?? this.#takeOriginal(request, hashes);
+    const original = this.#retrying ?? this.#takeOriginal(request, hashes);
     const since = original?.since ?? after(call.now, -(request.waitedMs ?? 0));
     const until = after(call.now, Math.min(request.waitMs ?? 0, msMax ?? Number.POSITIVE_INFINITY));
     const one = { request, call, line, nextLine, hashes, since, until };
@@ -105,12 +105,12 @@ export class ShardWaits {
     const original = this.#queues.get(hashes[0] ?? 0)?.find((one) => hasIdentity(one, identity));
     if (original === undefined) return undefined;
     this.#remove(original);
-    original.call.respond({ ok: false, error: changedHands() });
+    original.call.respond({ ok: false, error: primaryChangedError() });
     return original;
   }
 
   /** Records the keys that have changed. */
-  noted(records: readonly DataRecord[], now: Instant): void {
+  onRecords(records: readonly DataRecord[], now: Instant): void {
     if (this.#queues.size === 0) return;
     this.#now = now;
     for (const record of records.flatMap(recordsIn)) {
@@ -150,7 +150,7 @@ export class ShardWaits {
     for (const one of this.#all) {
       if (!hasIdentity(one, identity)) continue;
       this.#remove(one);
-      one.call.respond({ ok: false, error: changedHands() });
+      one.call.respond({ ok: false, error: primaryChangedError() });
     }
   }
 
@@ -165,8 +165,8 @@ export class ShardWaits {
       if (!isGone && now < one.call.deadline && one.hashes.some((hash) => this.#unserved.has(hash)))
         continue;
       this.#remove(one);
-      if (isGone) one.call.respond({ ok: false, error: changedHands() });
-      else this.#again(one, 0);
+      if (isGone) one.call.respond({ ok: false, error: primaryChangedError() });
+      else this.#retry(one, 0);
     }
   }
 
@@ -176,7 +176,7 @@ export class ShardWaits {
     for (const one of all) this.#remove(one);
     this.#woken.clear();
     this.#unserved.clear();
-    for (const { call } of all) call.respond({ ok: false, error: changedHands() });
+    for (const { call } of all) call.respond({ ok: false, error: primaryChangedError() });
   }
 
   #isSliceOver(): boolean {
@@ -198,10 +198,10 @@ export class ShardWaits {
       this.#remove(one);
       // ⚑ who-left-takes-nothing
       if (hasLeft(one)) {
-        one.call.respond({ ok: false, error: changedHands() });
+        one.call.respond({ ok: false, error: primaryChangedError() });
         continue;
       }
-      const isBack = this.#again(one, Math.max(1, one.until - this.#now));
+      const isBack = this.#retry(one, Math.max(1, one.until - this.#now));
       if (isBack && one.line !== "") empty.add(one.line);
       if (isBack) nextLine = this.#latest?.nextLine;
     }
@@ -210,18 +210,18 @@ export class ShardWaits {
   /** Whether a waiter is queued behind one that began to wait at that time, or has returned. */
   #isBehind(other: Waiting | undefined, since: Instant): boolean {
     if (other === undefined) return false;
-    return this.#returning === undefined ? other.since > since : other.since >= since;
+    return this.#retrying === undefined ? other.since > since : other.since >= since;
   }
 
   /** Retries a step. Returns whether it is still blocked. */
-  #again(one: Waiting, waitMs: number): boolean {
+  #retry(one: Waiting, waitMs: number): boolean {
     const { request, call, since } = one;
     const later = { ...call, now: this.#now };
     const waitedMs = Math.max(1, this.#now - since);
-    this.#returning = one;
+    this.#retrying = one;
     const isTaken = this.#options.run({ ...request, waitMs, waitedMs }, later);
-    this.#returning = undefined;
-    if (!isTaken) call.respond({ ok: false, error: changedHands() });
+    this.#retrying = undefined;
+    if (!isTaken) call.respond({ ok: false, error: primaryChangedError() });
     return this.#latest?.call === later;
   }
 

@@ -34,10 +34,10 @@ export function skipTags(
   const last = replica.last();
   const base = skips.build(last, Math.max(scannedMin, hi - lo));
   // Before the end of the scan, a replica or a journal may have items that the scan did not see.
-  if (base > 0 && isEverywhere(replica, base)) skips.adopt();
+  if (base > 0 && isFullyReplicated(replica, base)) skips.adopt();
   // Near caches need no record: their marks cover the whole log.
   // ⚑ barrier-awaits-replicas
-  if (isBarrier && !isEverywhere(replica, last)) return undefined;
+  if (isBarrier && !isFullyReplicated(replica, last)) return undefined;
   let held: string[] | undefined;
   for (const tag of tags) {
     if (skips.skip(id, tag, last, now)) continue;
@@ -48,7 +48,7 @@ export function skipTags(
 }
 
 /** Whether all replicas and the journal have the log up to `base`. */
-function isEverywhere(replica: Replica, base: Sequence): boolean {
+function isFullyReplicated(replica: Replica, base: Sequence): boolean {
   // ⚑ filter-awaits-replicas
   return replica.acked() >= base && replica.status().copies.every(({ acked }) => acked >= base);
 }

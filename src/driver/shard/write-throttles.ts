@@ -25,14 +25,14 @@ const windowBytesMin = 16 * 1024;
  */
 const lagMsMax: Duration = 400;
 /** A throttle ends when it has not been needed for this long. */
-const calmMs: Duration = 1000;
+const cooldownMs: Duration = 1000;
 /** A write is held for at most this fraction of its timeout. Its response may use the slow link. */
-const heldPart = 1 / 2;
+const heldFraction = 1 / 2;
 /**
  * When to stop waiting for a lagging backup. In-sync writes need the rest of their timeout for the
  * in-sync set to change.
  */
-const outrunMs: Duration = limits.defaultDeadlineMs / 2;
+const dropBackupMs: Duration = limits.defaultDeadlineMs / 2;
 
 type Primary = {
   readonly replica: Pick<Replica, "backups" | "last" | "requestAcks">;
@@ -66,7 +66,7 @@ class Lane {
     const [due, others, keys] = [[] as Held[], [] as Held[], new Set<number>()];
     for (const one of [...this.held].reverse()) {
       const { request, call } = one;
-      if (now - call.now >= (call.deadline - call.now) * heldPart) keys.add(hashOf(request));
+      if (now - call.now >= (call.deadline - call.now) * heldFraction) keys.add(hashOf(request));
       (keys.size > 0 && keys.has(hashOf(request)) ? due : others).push(one);
     }
     if (due.length === 0) return 0;
@@ -89,7 +89,7 @@ type Throttle = {
   /** The backups of one epoch. */
   readonly backups: NonNullable<Replica["backups"]>;
   readonly lanes: readonly [small: Lane, large: Lane];
-  calmAt: Instant;
+  cooldownEndsAt: Instant;
   /** Whether writes have exceeded the window since the backups last kept up. */
   isOverrun: boolean;
 };
@@ -127,8 +127,8 @@ export class WriteThrottles {
     // ⚑ slow-backup-slows-writers
     if (backups?.lag.isSlow !== true || this.has(primary)) return;
     const lanes = [new Lane(), new Lane()] as const;
-    const calmAt = after(now, calmMs);
-    this.#throttles.set(primary, { primary, backups, lanes, calmAt, isOverrun: false });
+    const cooldownEndsAt = after(now, cooldownMs);
+    this.#throttles.set(primary, { primary, backups, lanes, cooldownEndsAt, isOverrun: false });
   }
 
   /**
@@ -159,7 +159,7 @@ export class WriteThrottles {
     }
     lane.held.push({ request, call });
     this.#count(lane, request, 1);
-    throttle.calmAt = after(call.now, calmMs);
+    throttle.cooldownEndsAt = after(call.now, cooldownMs);
     this.begun++;
     return true;
   }
@@ -170,7 +170,7 @@ export class WriteThrottles {
       const { primary, backups, lanes } = throttle;
       if (primary.replica.backups !== backups) continue;
       // ⚑ outrun-backup-leaves
-      if (throttle.isOverrun && backups.lag.lagMs >= outrunMs) backups.dropSlowest(now);
+      if (throttle.isOverrun && backups.lag.lagMs >= dropBackupMs) backups.dropSlowest(now);
       if (lanes.every(({ hasRoom }) => hasRoom)) throttle.isOverrun = false;
       for (const lane of lanes) {
         for (let due = lane.expedite(now); due > 0; due--) this.#resume(primary, lane, now);
@@ -189,12 +189,13 @@ export class WriteThrottles {
       }
       for (const lane of lanes) {
         lane.confirm(backups.replicated, now);
-        if (lane.held.length > 0 || backups.lag.isSlow) throttle.calmAt = after(now, calmMs);
+        if (lane.held.length > 0 || backups.lag.isSlow)
+          throttle.cooldownEndsAt = after(now, cooldownMs);
         while (lane.held.length > 0 && (lane.hasRoom || backups.lag.isStalled || this.#isFull())) {
           this.#resume(primary, lane, now);
         }
       }
-      if (now >= throttle.calmAt || backups.lag.isStalled) this.end(primary);
+      if (now >= throttle.cooldownEndsAt || backups.lag.isStalled) this.end(primary);
     }
   }
 

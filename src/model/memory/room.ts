@@ -7,13 +7,13 @@ import { counter, flag, signed, struct, type ValueOf } from "../../base/shape.js
 export const grantsSince = 4;
 
 /** The fraction of memory for items. The rest allows for fragmentation (PROTOCOL §C2: 12 %). */
-export const itemsPart = 1 / 1.12;
+export const itemsFraction = 1 / 1.12;
 
 /**
  * The fraction that the pool may use of the memory left by other namespaces. The rest absorbs
  * delays.
  */
-export const poolPart = 0.9;
+export const poolFraction = 0.9;
 
 /** Evictable bytes, and how many of them were read recently. */
 const evictable = struct({ bytes: counter(), hot: counter() });
@@ -94,7 +94,7 @@ export class RoomAccount {
   /** Unlimited until the first grant. */
   terms = noTerms;
   /** Whether the node is unresponsive, in which case writes must not wait for it. */
-  isSilent = false;
+  isUnresponsive = false;
   /** Whether the grant is exceeded and nothing is evictable. */
   isStuck = false;
 

@@ -61,7 +61,7 @@ export class FeedDriver {
   constructor(feed: ChangeFeed, ports: FeedPorts) {
     this.#feed = feed;
     this.#ports = ports;
-    this.#confirmed = feed.forgettable;
+    this.#confirmed = feed.discardable;
     setMaxListeners(0, this.#end.signal);
   }
 
@@ -83,7 +83,7 @@ export class FeedDriver {
       clearInterval(timer);
     }
     if (signal.reason !== undefined && signal.reason !== stopped) throw signal.reason;
-    if (this.#feed.forgettable > this.#confirmed) this.#confirm();
+    if (this.#feed.discardable > this.#confirmed) this.#confirm();
   }
 
   stop(): void {
@@ -159,14 +159,14 @@ export class FeedDriver {
     // Without the count, keys are invalidated individually, which is slower but still correct.
     const items = await this.#ports.countItems(namespace).catch(() => Number.POSITIVE_INFINITY);
     this.#isCounting = false;
-    this.#feed.counted(namespace, items);
+    this.#feed.setItemCount(namespace, items);
   }
 
   async #check(): Promise<void> {
     if (this.#isPolling) return;
     this.#isPolling = true;
     for (let pauseMs = pollMsMin; this.#feed.awaitsSnapshot; ) {
-      this.#feed.seen(await this.#ports.snapshot());
+      this.#feed.onSnapshot(await this.#ports.snapshot());
       this.#work();
       if (!this.#feed.awaitsSnapshot) break;
       await this.#pause(pauseMs);
@@ -204,14 +204,14 @@ export class FeedDriver {
       this.#lastContactAt = now;
       this.#begin("ask");
     }
-    if (this.#feed.forgettable > this.#confirmed) this.#confirm();
+    if (this.#feed.discardable > this.#confirmed) this.#confirm();
     if (now - this.#pingedAt < pingMs) return;
     this.#pingedAt = now;
     this.#ports.ping();
   }
 
   #confirm(): void {
-    this.#confirmed = this.#feed.forgettable;
+    this.#confirmed = this.#feed.discardable;
     this.#ports.confirm(this.#confirmed);
   }
 }

@@ -110,7 +110,7 @@ export function notifyFeed(
         feed.change(namespace, (to) => to.addWhole(namespace));
       }
       const queried = message.relations.flatMap((relation) => of(relation)?.queried ?? []);
-      for (const one of queried) one.emptied(feed);
+      for (const one of queried) one.invalidateAll(feed);
       return emptied.length + queried.length;
     }
     case "insert":

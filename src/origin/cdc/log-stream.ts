@@ -314,7 +314,7 @@ class LogStream {
     const isPersistent = !slot.isTemporary || slot.nameFor(text) !== undefined;
     // The next worker could not tell if this one had confirmed WAL without waiting for the
     // replicas.
-    if (isPersistent || feed.confirmed < feed.forgettable) return;
+    if (isPersistent || feed.confirmed < feed.discardable) return;
     const renaming = { name: slot.name, as: slot.handoverName(text) };
     await handOverSlot(await loadPg(), this.#parts.url, renaming);
   }

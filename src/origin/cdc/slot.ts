@@ -4,7 +4,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import type { Client } from "pg";
 import { type LogPosition, logPosition } from "../../changes/log-position.js";
-import { nextSlotStep, slotFamily, slotLine, slotName } from "../../changes/slot-start.js";
+import { clusterPrefix, historyPrefix, nextSlotStep, slotName } from "../../changes/slot-start.js";
 import type { Database, ListedSlot } from "../../postgres/database.js";
 import { type CatalogueQuery, fingerprintOf } from "../catalogue.js";
 import type { OriginSettings } from "../origin-options.js";
@@ -83,7 +83,7 @@ export async function openSlot(parts: SlotParts): Promise<OpenSlot> {
   const history = { system, timeline, cache: cacheId, mapping: settings.mapping, publication };
   const tables = await fingerprintOf(database, settings);
   const name = slotName(settings.slot, history, tables);
-  const line = slotLine(settings.slot, history);
+  const line = historyPrefix(settings.slot, history);
   const names = renamed === undefined ? [name] : [name, renamed];
   const mayBeRetained = await database.limitsSlots();
   let { followed } = parts;
@@ -133,7 +133,7 @@ export async function sweepSlots(
   present: string,
   unusedBefore: ReadonlySet<string>,
 ): Promise<ReadonlySet<string>> {
-  const family = slotFamily(settings.slot, { cache: cacheId });
+  const family = clusterPrefix(settings.slot, { cache: cacheId });
   const unused = await database.unusedSlots(family, present);
   for (const name of unused) {
     // A worker may have taken it meanwhile.

@@ -11,8 +11,8 @@ import {
   type SchemaSnapshot,
 } from "../../changes/schema-snapshot.js";
 import {
-  mayForget,
-  mayLeave,
+  mayDiscardWal,
+  mayHandOver,
   nextWatchStep,
   type Reach,
   reaches,
@@ -112,12 +112,12 @@ export class TableWatcher {
   /** Whether the database may discard the WAL that was read. */
   get mayDiscardWal(): boolean {
     // No other worker uses a temporary slot, so none relies on its name.
-    return this.#parts.slot.isTemporary || mayForget(this.#facts);
+    return this.#parts.slot.isTemporary || mayDiscardWal(this.#facts);
   }
 
   /** Whether the next worker can safely resume from this position. */
   get mayHandOver(): boolean {
-    return mayLeave(this.#facts);
+    return mayHandOver(this.#facts);
   }
 
   /**

@@ -2,7 +2,7 @@
 // acknowledgements, fragments and address announcements itself.
 
 import { status } from "@grpc/grpc-js";
-import { giveLargeBuffer, largeBufferBytes, takeLargeBuffer } from "../../base/large-buffers.js";
+import { largeBufferBytes, releaseLargeBuffer, takeLargeBuffer } from "../../base/large-buffers.js";
 import type { cache } from "../../gen/messages.js";
 import type { NodeId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
@@ -204,7 +204,7 @@ export class PeerConnection implements FrameListener {
     this.#wholeBytes = isComplete ? 0 : filled;
     const frame = isComplete ? this.#decode(whole) : undefined;
     if (frame !== undefined) this.#deliver(frame);
-    if (isComplete) giveLargeBuffer(whole.buffer);
+    if (isComplete) releaseLargeBuffer(whole.buffer);
   }
 
   #refuse(details: string): void {

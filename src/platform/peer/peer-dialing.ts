@@ -7,12 +7,12 @@ import { DialedStream, type DialSecurity } from "../../stream/dialed-stream.js";
 import type { FrameStream } from "../../stream/frame-stream.js";
 import { channelCredentials, openCall } from "../../stream/grpc-stream.js";
 import { connectWithSharedBuffer } from "../../stream/read-buffer.js";
-import { directly, targetOf } from "../../wire/dialing.js";
+import { directChannelOptions, targetOf } from "../../wire/dialing.js";
 import { peerFrameBytesMax } from "./peer-connection.js";
 import { tlsChannelOptions } from "./peer-credentials.js";
 
 const channelOptions = {
-  ...directly,
+  ...directChannelOptions,
   ...tlsChannelOptions,
   // After a failure, grpc-js connects once more although its channel is closed. If the peer is up
   // by then, that connection leaks. An immediate retry fails like the first attempt.

@@ -3,7 +3,11 @@
 
 import { firstReleaseVersions } from "../../compat/first-release.js";
 import { cache } from "../../gen/messages.js";
-import { type ClusterVersion, type SpokenVersions, speaks } from "../../model/cluster-version.js";
+import {
+  type ClusterVersion,
+  type SupportedVersions,
+  supportsVersion,
+} from "../../model/cluster-version.js";
 import { type ClusterId, clusterId, isSuccessor, type NodeId } from "../../model/ids.js";
 import type { PeerFacts } from "../../ports/peer-transport.js";
 
@@ -70,7 +74,7 @@ export class Handshake {
     const tooOld = [
       { node: this.#self, versions: this.#facts.versions },
       { node: peer, versions: theirs.versions },
-    ].find(({ versions }) => !speaks(versions, version));
+    ].find(({ versions }) => !supportsVersion(versions, version));
     if (tooOld === undefined) return undefined;
     const { node, versions } = tooOld;
     return (
@@ -87,6 +91,6 @@ export function factsOf(hello: cache.v1.PeerHello): HelloFacts {
   return { version: protocol, versions, holdsVersion, cluster: hello.clusterId, process };
 }
 
-function rangeText({ oldest, newest }: SpokenVersions): string {
+function rangeText({ oldest, newest }: SupportedVersions): string {
   return oldest === newest ? `only ${newest}` : `${oldest} to ${newest}`;
 }

@@ -68,7 +68,7 @@ export class TcpPeerTransport implements PeerTransport {
   readonly #facts: PeerFacts;
   readonly #hello: Handshake;
   #handler: Handler | undefined;
-  #admitPeer: Parameters<PeerTransport["onMeeting"]>[0] = () => "welcome";
+  #admitPeer: Parameters<PeerTransport["onPeerConnect"]>[0] = () => "welcome";
   #admissionListener: ((by: NodeId, admission: Admission) => void) | undefined;
   #lossListener: ((peer: NodeId) => void) | undefined;
   #closed = false;
@@ -100,7 +100,7 @@ export class TcpPeerTransport implements PeerTransport {
     });
   }
 
-  onMeeting(receive: (guest: PeerProcess, others: readonly PeerProcess[]) => Admission): void {
+  onPeerConnect(receive: (guest: PeerProcess, others: readonly PeerProcess[]) => Admission): void {
     this.#admitPeer = receive;
   }
 
@@ -119,7 +119,7 @@ export class TcpPeerTransport implements PeerTransport {
     this.#leaseMs = ms;
   }
 
-  setFar(node: NodeId, isRemote: boolean): void {
+  setRemote(node: NodeId, isRemote: boolean): void {
     if (isRemote) this.#remotePeers.add(node);
     else this.#remotePeers.delete(node);
     const link = this.#links.get(node);

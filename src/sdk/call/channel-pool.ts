@@ -12,7 +12,7 @@ import { DialedStream, type DialOptions } from "../../stream/dialed-stream.js";
 import type { FrameStream } from "../../stream/frame-stream.js";
 import { openCall } from "../../stream/grpc-stream.js";
 import { connectCopying } from "../../stream/read-buffer.js";
-import { directly, targetOf } from "../../wire/dialing.js";
+import { directChannelOptions, targetOf } from "../../wire/dialing.js";
 import { abortableScheme, abortableWith } from "./abortable-resolver.js";
 import { NodeHealth } from "./node-health.js";
 import { type BackoffOptions, backoffDelay } from "./retry-policy.js";
@@ -21,7 +21,7 @@ import type { SecureChannels } from "./secure-channel.js";
 const dayMs = 24 * 60 * 60 * 1000;
 
 const channelOptions = {
-  ...directly,
+  ...directChannelOptions,
   "grpc.initial_reconnect_backoff_ms": dayMs,
   "grpc.max_reconnect_backoff_ms": dayMs,
   "grpc.client_idle_timeout_ms": dayMs,

@@ -5,7 +5,7 @@ import { dirname, isAbsolute, join, resolve } from "node:path";
 import type { ClientRates } from "../../api/admission/rate-limiter.js";
 import { arenaBytesMax } from "../../cache/memory/arena.js";
 import { isLease } from "../../model/cluster-settings.js";
-import { firstShardsFor } from "../../model/first-shards.js";
+import { defaultShardCount } from "../../model/first-shards.js";
 import { isNodeId, type NodeId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import { parseDuration, parseSize } from "../../model/quantity.js";
@@ -227,7 +227,7 @@ function checked(given: Given): NodeConfig {
     leaseMs: leaseOf(orDefault("leaseMs"), origin("leaseMs")),
     region: orDefault("region"),
     zone: text("zone") ?? id,
-    shards: number("shards", firstShardsFor(nodes), 1, limits.shardsMax),
+    shards: number("shards", defaultShardCount(nodes), 1, limits.shardsMax),
     nodes,
     splitAbove: text("splitAbove") === undefined ? undefined : number("splitAbove", 2, 2, 1000),
     autoUpgrade: isOn(orDefault("autoUpgrade"), origin("autoUpgrade")),

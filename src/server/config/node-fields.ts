@@ -2,7 +2,7 @@
 // The build inlines the used parts of zod here, because loading all of it would slow every start.
 
 import * as z from "zod/mini";
-import { firstShardsHelp } from "../../model/first-shards.js";
+import { shardCountHelp } from "../../model/first-shards.js";
 import { logLevels } from "../../platform/log-level.js";
 import { voterText } from "./configured-voters.js";
 import { type FlagSpec, UsageError } from "./flags.js";
@@ -99,7 +99,7 @@ export const nodeFields: Readonly<Record<string, NodeField>> = {
   witness: { ...toggle, help: "vote in Raft, but store no items" },
   region: { ...name, default: "local", help: "region of this node" },
   zone: { ...name, help: "failure domain within the region (default: the node ID)" },
-  shards: { ...count, help: firstShardsHelp },
+  shards: { ...count, help: shardCountHelp },
   nodes: { ...count, help: "nodes that a new cluster waits for (default: the number of voters)" },
   splitAbove: {
     value: "TIMES",

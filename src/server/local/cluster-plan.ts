@@ -4,7 +4,7 @@
 import { existsSync, renameSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { votersFor } from "../../control/leader/voters.js";
-import { firstShardsFor } from "../../model/first-shards.js";
+import { defaultShardCount } from "../../model/first-shards.js";
 import { nodeId, type StoreId, storeId } from "../../model/ids.js";
 import { defaultMemory } from "../../platform/default-memory.js";
 import { formatStore, requireUnlocked } from "../../platform/level-log-store.js";
@@ -190,7 +190,7 @@ function configOf(
     zone: node.id,
     memory: defaultMemory(options.nodes),
     leaseMs: 1000,
-    shards: firstShardsFor(options.nodes),
+    shards: defaultShardCount(options.nodes),
     peers: {},
     ...present,
     id: node.id,

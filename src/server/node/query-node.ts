@@ -2,7 +2,7 @@
 
 import { type ChannelCredentials, Client, credentials } from "@grpc/grpc-js";
 import { tlsChannelOptions } from "../../platform/peer/peer-credentials.js";
-import { dialFailure, directly, targetOf } from "../../wire/dialing.js";
+import { dialFailure, directChannelOptions, targetOf } from "../../wire/dialing.js";
 
 /** A unary method, as the generated service tables describe it. */
 export type AskedMethod<Request, Reply> = {
@@ -16,7 +16,7 @@ export function clientOf(
   address: string,
   secured: ChannelCredentials = credentials.createInsecure(),
 ): Client {
-  return new Client(targetOf(address), secured, { ...directly, ...tlsChannelOptions });
+  return new Client(targetOf(address), secured, { ...directChannelOptions, ...tlsChannelOptions });
 }
 
 /** A short reason for a missing response. */

@@ -3,7 +3,7 @@
 
 import { after, type Instant } from "../../base/time.js";
 import { applyCommand } from "../../control/commands/apply.js";
-import { budgetSites, roomFor } from "../../control/commands/budget.js";
+import { budgetSites, largestFittingSize } from "../../control/commands/budget.js";
 import type { Command, CommandResult, SetNamespace } from "../../control/commands/command.js";
 import { firstVersionOf } from "../../control/commands/command.js";
 import type { ControlState, NamespaceRecord } from "../../control/state/control-state.js";
@@ -459,7 +459,7 @@ function explained(
     return message.replace(sizes, (_, verb, bytes) => `${verb} ${mibText(+bytes)}`);
   const { name, config } = command;
   const replicas = `the replication factor is ${replicasAt(budgetSites(state))}`;
-  const room = roomFor(name, state);
+  const room = largestFittingSize(name, state);
   const max = room === 0 ? "no memory is left" : `at most max_bytes=${mibText(room)} fits`;
   const requested = `max_bytes=${mibText(config.maxBytes)} of ${name}`;
   const why = "does not fit into the memory that the other namespaces leave";

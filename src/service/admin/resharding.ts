@@ -6,7 +6,7 @@ import { type Command, firstVersionOf, type MoveItem } from "../../control/comma
 import { mergeBlocker } from "../../control/commands/merges.js";
 import { type PlannedMove, planRebalance } from "../../control/leader/placement/rebalance.js";
 import type { ControlState, NodeRecord } from "../../control/state/control-state.js";
-import { cutOf, type OperationRecord } from "../../control/state/operation.js";
+import { type OperationRecord, splitSlotOf } from "../../control/state/operation.js";
 import { memberOf } from "../../control/state/registry.js";
 import type { NodeDriver } from "../../driver/node.js";
 import { CacheError } from "../../model/cache-error.js";
@@ -246,7 +246,7 @@ export class Resharding {
 /** The current step of an operation, in a few words. */
 export function stepOf(operation: OperationRecord, state: ControlState): string {
   if (operation.kind === "split" && operation.phase === "queued") {
-    const isPausing = cutOf(state.underWay, state.shards[operation.shard]) !== undefined;
+    const isPausing = splitSlotOf(state.underWay, state.shards[operation.shard]) !== undefined;
     return isPausing ? "releasing" : "waiting";
   }
   if (operation.kind === "merge" && operation.phase === "queued") {

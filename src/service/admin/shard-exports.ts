@@ -7,7 +7,7 @@ import { emptyBytes } from "../../base/bytes.js";
 import { after, type Instant } from "../../base/time.js";
 import { hasItemsIn } from "../../control/state/durable-namespaces.js";
 import { frameKinds, type Position } from "../../driver/journal/segment-format.js";
-import { concerns } from "../../driver/journal/shard-journal.js";
+import { affects } from "../../driver/journal/shard-journal.js";
 import type { NodeDriver } from "../../driver/node.js";
 import type { ShardDriver } from "../../driver/shard/shard-driver.js";
 import { CacheError } from "../../model/cache-error.js";
@@ -17,7 +17,7 @@ import { limits } from "../../model/limits.js";
 import type { Shard } from "../../model/shard-map.js";
 import { walkEnd } from "../../model/shard-store.js";
 import type { StreamRecord } from "../../replication/message.js";
-import { encodeStreamRecord, roomFor } from "../../replication/stream-record.js";
+import { encodeStreamRecord, estimatedSize } from "../../replication/stream-record.js";
 
 /** See ExportShardRequest. */
 export type ExportRequest = {
@@ -158,8 +158,8 @@ export class ShardExports {
   }
 
   #buffer(session: Session, entry: StreamRecord): void {
-    if (entry.record.kind !== "time" && !concerns(entry.record, session.ids)) return;
-    let bytes = roomFor(entry);
+    if (entry.record.kind !== "time" && !affects(entry.record, session.ids)) return;
+    let bytes = estimatedSize(entry);
     let slowest = session;
     for (const other of this.#sessions.values()) {
       bytes += other.records.length;

@@ -13,7 +13,7 @@ import type { NodeId } from "../../model/ids.js";
 import {
   grantsSince,
   pinnedOf,
-  poolPart,
+  poolFraction,
   type ShardUsage,
   shardUsage,
 } from "../../model/memory/room.js";
@@ -76,7 +76,7 @@ function refusalOf(
   leaving: NodeId,
   shards: readonly ShardUsage[],
 ): CacheError | undefined {
-  const sizes = shards.map((one) => pinnedOf(one) + one.poolPinned * (1 / poolPart - 1));
+  const sizes = shards.map((one) => pinnedOf(one) + one.poolPinned * (1 / poolFraction - 1));
   const total = sizes.reduce((sum, bytes) => sum + bytes, 0);
   for (const site of budgetSites(state)) {
     if (!isAt(site, state.nodes.get(leaving))) continue;

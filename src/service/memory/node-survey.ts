@@ -73,10 +73,10 @@ export class NodeSurvey {
     this.#node = node;
     this.#work = new PacedWork(ports);
     this.#passedAt = ports.clock.now();
-    engine.curves.pass(0);
+    engine.curves.advance(0);
     node.onTick((now) => {
       if (now - this.#passedAt < passMs) return;
-      engine.curves.pass(now - this.#passedAt);
+      engine.curves.advance(now - this.#passedAt);
       this.#passedAt = now;
       this.#work.expire();
     });

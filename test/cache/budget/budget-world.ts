@@ -40,7 +40,7 @@ export class World {
   }
 
   become(at: number, role: "primary" | "released" | "backup"): void {
-    this.#store(at).countFor(role !== "backup", role === "released");
+    this.#store(at).setPrimary(role !== "backup", role === "released");
     this.roles[at] = role;
     if (role === "primary") this.#leading.add(at);
     else this.#leading.delete(at);
@@ -179,7 +179,7 @@ export class World {
         evicted += evictions.length;
       }
     }
-    this.engine.endCrowding();
+    this.engine.finishEviction();
   }
 
   has(at: number, key: string): boolean {

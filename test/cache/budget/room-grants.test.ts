@@ -45,7 +45,7 @@ function fill(roundTripMs: number): { readonly bytes: number; readonly wasSilent
     for (const { accounts, account } of primaries) {
       accounts.tick(now);
       accounts.settle(now);
-      wasSilent ||= account.isSilent;
+      wasSilent ||= account.isUnresponsive;
     }
     const replicas = primaries.map(({ self, shard, usage }) => {
       const state = { usage: usage(), isComplete: true };

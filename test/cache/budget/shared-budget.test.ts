@@ -64,10 +64,10 @@ describe("shards with a common budget", () => {
   it("shrink together and count only the node's primaries", () => {
     const world = new World(8, { maxBytes: 8 * mib });
     for (let i = 0; i < 4000; i++) world.set(i, `k${i}`, 4000);
-    for (const store of world.stores.slice(4)) store.countFor(false);
+    for (const store of world.stores.slice(4)) store.setPrimary(false);
     world.settle();
     expect(world.held().bytes).toBeGreaterThan(7 * mib);
-    for (const store of world.stores.slice(4)) store.countFor(true);
+    for (const store of world.stores.slice(4)) store.setPrimary(true);
     for (const store of world.stores) world.configure(store, { maxBytes: 2 * mib });
     world.settle();
     expect(world.held().bytes).toBeLessThanOrEqual(2 * mib);
@@ -91,7 +91,7 @@ describe("shards with a common budget", () => {
     const world = new World(4, { maxBytes: 16 * mib });
     for (let i = 0; i < 5000; i++) world.set(0, `k${i}`, 4000);
     expect(world.held(0).bytes).toBeGreaterThan(15 * mib);
-    world.stores[3]?.countFor(false);
+    world.stores[3]?.setPrimary(false);
     world.settle();
     expect(world.held(0).bytes).toBeLessThanOrEqual(12 * mib);
     expect(world.held(0).bytes).toBeGreaterThan(11 * mib);

@@ -386,7 +386,7 @@ describe("a node's counters", () => {
 
   it("exclude evictions that the primary counts for all replicas", () => {
     const lone = new LoneShard({ config: { shareBytes: 3 * 44 } });
-    lone.store.countFor(false);
+    lone.store.setPrimary(false);
     put(lone, "a", "b", "c", "d");
     lone.read("d");
     expect(lone.stats()).toMatchObject({ items: 3, evictedForBytes: 0, hits: 1 });

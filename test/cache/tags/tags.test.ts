@@ -89,7 +89,7 @@ describe("an invalidated item", () => {
     const common = sequence(shard.last);
     shard.send(invalidateRequest(["user"]));
     expect(shard.present(["old", "new"])).toEqual([]);
-    shard.store.giveUpAfter(common);
+    shard.store.rollBackAfter(common);
     expect(shard.present(["old", "new"])).toEqual(["new"]);
   });
 
@@ -101,7 +101,7 @@ describe("an invalidated item", () => {
     shard.last = 2 * firstEpoch;
     shard.send(invalidateRequest(["other"]));
     expect(shard.present(["a"])).toEqual(["a"]);
-    shard.store.giveUpAfter(common);
+    shard.store.rollBackAfter(common);
     shard.last = common;
     shard.send(invalidateRequest(["user"]));
     expect(shard.present(["a"])).toEqual([]);

@@ -104,7 +104,7 @@ export class FakeNode {
       if (sameMember(shard.primary, this.member)) {
         if (this.#led.get(shard.id) === shard.epoch) continue;
         this.#led.set(shard.id, shard.epoch);
-        this.waits.learned(shard, now);
+        this.waits.begin(shard, now);
         this.holder.expedite();
       } else if (this.#led.delete(shard.id)) {
         this.waits.lost(shard.id);

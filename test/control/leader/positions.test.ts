@@ -22,7 +22,7 @@ function roundsUntilResponse(farMs: number): number {
     const report = { shard: shard.id, epoch: shard.epoch, tailEpoch: shard.epoch, staged: false };
     const answers = [{ ...report, position: 5 as Sequence }];
     const receive = ({ node, incarnation }: typeof near) =>
-      rounds.answered(node, { ...answer, incarnation, answers });
+      rounds.onResponse(node, { ...answer, incarnation, answers });
     receive(near);
     const respondsAt = after(now, farMs);
     while (!rounds.isOver(new PlanTime(now), true)) {

@@ -70,7 +70,7 @@ class Harness {
       lagging: false,
       ...change,
     };
-    this.grantor.arrived(heartbeat);
+    this.grantor.onHeartbeat(heartbeat);
     return heartbeat;
   }
 
@@ -170,8 +170,8 @@ describe("a confirmation", () => {
   it("is not repeated for a duplicate or reordered heartbeat", () => {
     const bench = new Harness();
     const heartbeat = bench.beat();
-    expect(bench.grantor.arrived(heartbeat)).toBe(false);
-    expect(bench.grantor.arrived({ ...heartbeat, heartbeatSeq: 1 })).toBe(false);
+    expect(bench.grantor.onHeartbeat(heartbeat)).toBe(false);
+    expect(bench.grantor.onHeartbeat({ ...heartbeat, heartbeatSeq: 1 })).toBe(false);
     bench.round();
     expect(bench.grants()).toHaveLength(1);
   });
@@ -196,7 +196,7 @@ describe("a freeze", () => {
     bench.beat();
     bench.round();
     expect(bench.grants()).toEqual([]);
-    bench.grantor.thaw(member);
+    bench.grantor.unfreeze(member);
     bench.beat();
     bench.round();
     expect(bench.grants()).toHaveLength(1);

@@ -20,7 +20,7 @@ function isWaitOver(waits: TakeoverWaits, epochNumber: number, now: number): boo
 describe("a takeover", () => {
   it("that is fenced waits a full lease from when the node applied the entry ⚑", () => {
     const waits = new TakeoverWaits(settings);
-    waits.learned(takeoverOf(10, 1, "fenced"), start as Instant);
+    waits.begin(takeoverOf(10, 1, "fenced"), start as Instant);
     expect(fullLease(settings)).toBeGreaterThan(1000 * (1.01 / 0.99));
     expect(isWaitOver(waits, 10, start + fullLease(settings) - 1)).toBe(false);
     expect(isWaitOver(waits, 10, start + fullLease(settings))).toBe(true);
@@ -28,13 +28,13 @@ describe("a takeover", () => {
 
   it("that is clean serves immediately", () => {
     const waits = new TakeoverWaits(settings);
-    waits.learned(takeoverOf(10, 1, "clean"), start as Instant);
+    waits.begin(takeoverOf(10, 1, "clean"), start as Instant);
     expect(isWaitOver(waits, 10, start)).toBe(true);
   });
 
   it("waits only the reported remainder, from receipt and allowing for drift ⚑", () => {
     const waits = new TakeoverWaits(settings);
-    waits.learned(takeoverOf(10, 1, "fenced"), start as Instant);
+    waits.begin(takeoverOf(10, 1, "fenced"), start as Instant);
     waits.shorten({ shard, epoch: epoch(10), remainingMs: 100 }, (start + 50) as Instant);
     const until = start + 50 + (100 * 1.01) / 0.99;
     expect(isWaitOver(waits, 10, until - 0.1)).toBe(false);
@@ -43,14 +43,14 @@ describe("a takeover", () => {
 
   it("is never lengthened by a remainder", () => {
     const waits = new TakeoverWaits(settings);
-    waits.learned(takeoverOf(10, 1, "fenced"), start as Instant);
+    waits.begin(takeoverOf(10, 1, "fenced"), start as Instant);
     waits.shorten({ shard, epoch: epoch(10), remainingMs: 5000 }, (start + 10) as Instant);
     expect(isWaitOver(waits, 10, start + fullLease(settings))).toBe(true);
   });
 
   it("ignores a remainder for another epoch", () => {
     const waits = new TakeoverWaits(settings);
-    waits.learned(takeoverOf(10, 1, "fenced"), start as Instant);
+    waits.begin(takeoverOf(10, 1, "fenced"), start as Instant);
     waits.shorten({ shard, epoch: epoch(9), remainingMs: 0 }, start as Instant);
     waits.shorten({ shard, epoch: epoch(11), remainingMs: 0 }, start as Instant);
     expect(isWaitOver(waits, 10, start + 1)).toBe(false);
@@ -58,7 +58,7 @@ describe("a takeover", () => {
 
   it("does not serve at an unknown epoch or after losing the primary role", () => {
     const waits = new TakeoverWaits(settings);
-    waits.learned(takeoverOf(10, 1, "clean"), start as Instant);
+    waits.begin(takeoverOf(10, 1, "clean"), start as Instant);
     expect(isWaitOver(waits, 11, start)).toBe(false);
     waits.lost(shard);
     expect(isWaitOver(waits, 10, start)).toBe(false);
@@ -68,8 +68,8 @@ describe("a takeover", () => {
   it("by the previous primary continues its existing wait, clean or not ⚑", () => {
     for (const takeover of ["clean", "fenced"] as const) {
       const waits = new TakeoverWaits(settings);
-      waits.learned(takeoverOf(10, 1, "fenced"), start as Instant);
-      waits.learned(takeoverOf(20, 2, takeover), (start + 500) as Instant);
+      waits.begin(takeoverOf(10, 1, "fenced"), start as Instant);
+      waits.begin(takeoverOf(20, 2, takeover), (start + 500) as Instant);
       expect(isWaitOver(waits, 20, start + fullLease(settings) - 1)).toBe(false);
       expect(isWaitOver(waits, 20, start + fullLease(settings))).toBe(true);
     }
@@ -77,22 +77,22 @@ describe("a takeover", () => {
 
   it("restarts the wait after an intervening epoch", () => {
     const waits = new TakeoverWaits(settings);
-    waits.learned(takeoverOf(10, 1, "clean"), start as Instant);
-    waits.learned(takeoverOf(30, 3, "fenced"), start as Instant);
+    waits.begin(takeoverOf(10, 1, "clean"), start as Instant);
+    waits.begin(takeoverOf(30, 3, "fenced"), start as Instant);
     expect(isWaitOver(waits, 30, start + fullLease(settings) - 1)).toBe(false);
   });
 
   it("is idempotent", () => {
     const waits = new TakeoverWaits(settings);
-    waits.learned(takeoverOf(10, 1, "fenced"), start as Instant);
-    waits.learned(takeoverOf(10, 1, "fenced"), (start + 900) as Instant);
+    waits.begin(takeoverOf(10, 1, "fenced"), start as Instant);
+    waits.begin(takeoverOf(10, 1, "fenced"), (start + 900) as Instant);
     expect(isWaitOver(waits, 10, start + fullLease(settings))).toBe(true);
   });
 
   it("uses the wait of the updated settings", () => {
     const waits = new TakeoverWaits(settings);
     waits.changeSettings(settingsForLease(100));
-    waits.learned(takeoverOf(10, 1, "fenced"), start as Instant);
+    waits.begin(takeoverOf(10, 1, "fenced"), start as Instant);
     expect(isWaitOver(waits, 10, start + fullLease(settingsForLease(100)))).toBe(true);
   });
 });

@@ -3,7 +3,7 @@
 import { expect, it } from "vitest";
 import { Random } from "../../../src/base/random.js";
 import { type Instant, instant, longAgo } from "../../../src/base/time.js";
-import { Loans } from "../../../src/control/origin/loans.js";
+import { PermitLedger } from "../../../src/control/origin/loans.js";
 import { Origins } from "../../../src/control/origin/origins.js";
 import { defaultSettings } from "../../../src/model/settings.js";
 import { Machine } from "../machine.js";
@@ -13,7 +13,7 @@ const noneLost = { permits: 0, until: longAgo };
 
 /** Processes that report their latest grant and always request more permits. */
 function permitPool(total: number, unknownUntil: Instant = longAgo) {
-  const loans = new Loans(total, unknownUntil);
+  const loans = new PermitLedger(total, unknownUntil);
   const held = new Map<string, number>();
   let seq = 0;
   const beat = (member: string, now: number, wanted = total): number => {

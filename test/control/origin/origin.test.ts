@@ -126,7 +126,7 @@ it("adapts its limit when the origin slows down and recovers", () => {
   const limit = new AdaptiveLimit();
   const bounds = { granted: 40, ceiling: 40 };
   const work = (tookMs: number, loads: number): number => {
-    for (let load = 0; load < loads; load++) limit.worked(tookMs, limit.limit, bounds);
+    for (let load = 0; load < loads; load++) limit.succeeded(tookMs, limit.limit, bounds);
     return Math.min(limit.limit, 40);
   };
   expect(work(20, 100)).toBe(40);

@@ -6,12 +6,12 @@ it("warns once during a stalled fsync, and logs the recovery", () => {
   const lines: string[] = [];
   const log = (text: string) => void lines.push(text);
   const disk = new SlowDisk({ debug: log, info: log, warn: log, error: log });
-  disk.wrote(20);
+  disk.onSyncDone(20);
   expect(lines).toEqual([]);
-  disk.waits(600);
+  disk.onSyncPending(600);
   expect(lines).toEqual([expect.stringContaining("slow disk")]);
-  for (const milliseconds of [2000, 5, 2000, ...Array(9).fill(5)]) disk.wrote(milliseconds);
+  for (const milliseconds of [2000, 5, 2000, ...Array(9).fill(5)]) disk.onSyncDone(milliseconds);
   expect(lines).toHaveLength(1);
-  disk.wrote(5);
+  disk.onSyncDone(5);
   expect(lines[1]).toContain("back to normal");
 });

@@ -18,7 +18,7 @@ function primary(isTakeoverWaitOver = true) {
     record,
     replica: { releasing: () => false },
     beginRelease: (operation: number) => done.push(["release", operation]),
-    doWithout: (one: unknown) => done.push(["drop", one]),
+    removeFromInSync: (one: unknown) => done.push(["drop", one]),
   } as unknown as ShardDriver;
   const requests = new LeaderRequests({
     onRelease: () => undefined,

@@ -55,7 +55,7 @@ it("holds a large reply until the lease that lapsed during its commit is renewed
     return new Uint8Array(limits.stepResultBytesMax + 1);
   };
   const engine = createCacheEngine({ steps });
-  engine.speak(spokenVersions.newest);
+  engine.setClusterVersion(spokenVersions.newest);
   const driver = loneDriver({ store: engine.open(shardId(0)), hasLease: () => hasLease });
   driver.configure(shard(5, [self, backup]), state, instant(0));
   const responses: boolean[] = [];

@@ -13,7 +13,7 @@ import {
 import type { Member } from "../../../src/model/shard-map.js";
 import { walkEnd } from "../../../src/model/shard-store.js";
 import { decodeFrame, type ReplicationFrame } from "../../../src/replication/codec.js";
-import type { Ack, Append, Result } from "../../../src/replication/message.js";
+import type { Ack, Append, FrameAck } from "../../../src/replication/message.js";
 
 const process = (node: string, number: number): Member => ({
   node: nodeId(node),
@@ -26,14 +26,14 @@ function framesOf(self: Member, version = 3) {
   const send = (_to: unknown, _lane: unknown, { payload }: { payload: Uint8Array }) =>
     payloads.push(payload.slice()) > 0;
   const frames = new PairFrames(self, { send }, { own: 1 });
-  frames.speak(version);
+  frames.setClusterVersion(version);
   const sent = () => {
     frames.send();
     return payloads.splice(0).map((payload) => decodeFrame(payload));
   };
-  const acksOf = (from: Member, answer: Result) => {
+  const acksOf = (from: Member, answer: FrameAck) => {
     const acks: Ack[] = [];
-    frames.redeem(from, answer, (ack) => acks.push({ ...ack }));
+    frames.expandAck(from, answer, (ack) => acks.push({ ...ack }));
     return acks;
   };
   return { frames, sent, acksOf };
@@ -90,12 +90,12 @@ describe("a cumulative acknowledgement", () => {
 
   it("is delayed to the next tick unless a write may be waiting", () => {
     const { frames, sent } = framesOf(receiver);
-    frames.owe(sender, 4, undefined, false);
-    frames.owe(sender, 5, undefined, false);
+    frames.queueAck(sender, 4, undefined, false);
+    frames.queueAck(sender, 5, undefined, false);
     expect(sent()).toEqual([]);
-    frames.respondToAll();
+    frames.flushAcks();
     expect(sent().map(({ answer }) => answer)).toEqual([{ first: 4, last: 5, exceptions: [] }]);
-    frames.owe(sender, 6, [1], true);
+    frames.queueAck(sender, 6, [1], true);
     expect(sent().map(({ answer }) => answer)).toEqual([{ first: 6, last: 6, exceptions: [1] }]);
   });
 
@@ -114,7 +114,7 @@ describe("a cumulative acknowledgement", () => {
 it("is not used while a node of an earlier release may be present", () => {
   const { frames, sent } = framesOf(sender, 2);
   frames.add(receiver, heartbeat(0, 1));
-  frames.speak(3);
+  frames.setClusterVersion(3);
   frames.add(receiver, heartbeat(0, 2));
   expect(sent().map(({ number, messages }) => [number, messages.length])).toEqual([
     [0, 1],
@@ -136,13 +136,13 @@ function exchange(random: Random, faults: number) {
     for (const [place, message] of messages.entries()) {
       if (!exceptions.includes(place)) applied.add((message as Append).previous);
     }
-    remote.frames.owe(sender, number, exceptions, random.chance(0.2));
+    remote.frames.queueAck(sender, number, exceptions, random.chance(0.2));
   };
   for (let step = 0, next = 1; step < 300; step++) {
     for (let left = step < 200 ? random.between(0, 4) : 0; left > 0; left--) {
       local.frames.add(receiver, heartbeat(random.between(0, 3), next++));
     }
-    if (step % 7 === 0) remote.frames.respondToAll();
+    if (step % 7 === 0) remote.frames.flushAcks();
     flights.push(...local.sent(), ...remote.sent());
     for (let left = random.between(1, 3); left > 0 && flights.length > 0; left--) {
       const at = random.chance(faults) ? random.between(0, flights.length - 1) : 0;

@@ -48,7 +48,7 @@ function shard(stepMs = 0) {
   };
   const push = (count: number): void => {
     list.length += count;
-    waits.noted([written], instant(20));
+    waits.onRecords([written], instant(20));
     waits.serve();
   };
   return { waits, ask, push, responses, gone, tries };

@@ -16,7 +16,7 @@ export class FuzzNode {
     const allocate = (bytes: number) => (this.isStarved ? undefined : new ArrayBuffer(bytes));
     this.engine = createCacheEngine({ limits, memory: { pageBytes, allocate } });
     this.clusterVersion = clusterVersion;
-    this.engine.speak(clusterVersion);
+    this.engine.setClusterVersion(clusterVersion);
   }
 
   /** Applies a change to a replica, retrying with more memory if it runs out. */

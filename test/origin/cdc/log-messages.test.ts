@@ -31,7 +31,7 @@ function outdatedBy(message: Partial<Pgoutput.Message>, parts: readonly StoredPa
   const logged = loggedTables(tables, [snapshot(parts)]);
   notifyFeed(feed, logged, { relation, ...message } as Pgoutput.Message);
   feed.commit(11n);
-  feed.seen(snapshotOf("8:8:"));
+  feed.onSnapshot(snapshotOf("8:8:"));
   const [target] = feed.take()?.targets.entries() ?? [];
   if (target === undefined) return [];
   return target[1].isWhole ? ["all"] : [...target[1].keys, ...target[1].tags].toSorted();

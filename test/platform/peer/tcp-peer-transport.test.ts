@@ -100,7 +100,7 @@ it("talks both ways where only one side can dial, but does not count the other a
 it("sends nothing to an unverified caller that claims the peer's id", async () => {
   const a = await startNode(n1);
   const foreignNode = await startNode(n2);
-  a.transport.onMeeting(() => "beside");
+  a.transport.onPeerConnect(() => "beside");
   a.transport.setAddress(n2, "127.0.0.1:1");
   foreignNode.transport.setAddress(n1, `127.0.0.1:${a.port}`);
   foreignNode.transport.send(n1, "control", raft("it is me"));
@@ -112,7 +112,7 @@ it("delivers a dialed peer's messages only after the node accepts that process",
   const a = await startNode(n1);
   const b = await startNode(n2);
   let handshakes = 0;
-  a.transport.onMeeting(() => (++handshakes < 4 ? "later" : "welcome"));
+  a.transport.onPeerConnect(() => (++handshakes < 4 ? "later" : "welcome"));
   a.transport.setAddress(n2, `127.0.0.1:${b.port}`);
   b.transport.setAddress(n1, "127.0.0.1:1");
   await eventually(() => {
@@ -152,7 +152,7 @@ it("lets cross-region calls overtake replication on a slow link", async () => {
   running.push({ stop: () => line.close() });
   line.setShape({ kind: "throttle", bytesPerSecond: 2_000_000 });
   a.transport.setAddress(n2, `127.0.0.1:${port}`);
-  a.transport.setFar(n2, true);
+  a.transport.setRemote(n2, true);
   await eventually(() => expect(a.transport.isConnected(n2)).toBe(true));
   const [one, two, three] = [1, 2, 3].map(() => randomBytes(500_000));
   const [small, large] = [randomBytes(10), randomBytes(300_000)];
@@ -220,7 +220,7 @@ it.each(carriers)(
 it("compresses cross-region messages where it helps, and keeps their order", async () => {
   const a = await startNode(n1);
   const b = await startNode(n2);
-  a.transport.setFar(n2, true);
+  a.transport.setRemote(n2, true);
   connect(a, b);
   const pages = Buffer.from("a page of text, again and again; ".repeat(4000));
   const noise = randomBytes(pages.length);
@@ -378,7 +378,7 @@ it("follows a peer to a new address", async () => {
   await settled(a, b);
   const moved = await startNode(n2);
   // The replaced process still dials.
-  a.transport.onMeeting(() => "beside");
+  a.transport.onPeerConnect(() => "beside");
   a.transport.setAddress(n2, `127.0.0.1:${moved.port}`);
   await eventually(() => expect(a.transport.isConnected(n2)).toBe(true));
   await a.transport.send(n2, "control", raft("there"));
@@ -390,7 +390,7 @@ it("tries every candidate address of a peer and learns the right one", async () 
   const a = await startNode(n1);
   const b = await startNode(n2);
   const received: string[] = [];
-  b.transport.onMeeting(({ node, address }) => {
+  b.transport.onPeerConnect(({ node, address }) => {
     received.push(`${node} ${address}`);
     return "welcome";
   });

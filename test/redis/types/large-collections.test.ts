@@ -39,7 +39,7 @@ describe("a collection", () => {
     run(shard, "RPUSH", "{k}l", ...members);
     run(shard, "ZADD", "{k}z", ...members.flatMap((one, at) => [`${at % 7}`, one]));
     expect(pagesIn(shard)).toBe(0);
-    shard.engine.speak(3);
+    shard.engine.setClusterVersion(3);
     expect(run(shard, "HGET", "{k}h", "member:7")).toBe("$1 v");
     expect(run(shard, "ZRANK", "{k}z", "member:7")).toBe(":66");
     expect(pagesIn(shard)).toBe(0);

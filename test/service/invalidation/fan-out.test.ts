@@ -77,7 +77,7 @@ function setUp(refused: number, clusterVersion: number) {
           if (to === "n3") return true;
           queueMicrotask(() => {
             if (kind === "call") peer?.receiveCall(self, payload);
-            else peer?.receiveAnswer(self, payload);
+            else peer?.receiveResponse(self, payload);
           });
           return true;
         },

@@ -75,7 +75,7 @@ export class HandOvers {
    * Whether the node is still handing over shards. Its other shutdown work comes afterwards, since
    * only handovers make clients wait.
    */
-  isGiving(node: NodeId): boolean {
+  isHandingOver(node: NodeId): boolean {
     return this.#handingOver.has(node);
   }
 
@@ -144,7 +144,7 @@ export class HandOvers {
     const ready = inSync && roster.isLive(to);
     const timeouts = ready ? handOverTimeoutMs : state.settings.leaseMs;
     // ⚑ hand-over-ends
-    const cannotSucceed = !inSync || time.hasCome(after(since, timeouts));
+    const cannotSucceed = !inSync || time.hasPassed(after(since, timeouts));
     // Shards that pause for a merge continue together; see merging.ts.
     const isMerged = sameMember(to, shard.primary) && mergeOf(state.underWay) !== undefined;
     if (ready && released !== undefined && !isMerged) {
@@ -159,7 +159,7 @@ export class HandOvers {
       this.#pausedUntil.set(shard.id, after(time.now, handOverPauseMs));
       return true;
     }
-    if (time.hasCome(after(this.#requestedAt.get(id) ?? longAgo, state.settings.heartbeatMs))) {
+    if (time.hasPassed(after(this.#requestedAt.get(id) ?? longAgo, state.settings.heartbeatMs))) {
       this.#requestedAt.set(id, time.now);
       const requests = findings.requests.get(primary.record.id) ?? [];
       requests.push({ shard: shard.id, epoch: shard.epoch, operation: id, to });
@@ -175,28 +175,28 @@ export class HandOvers {
     findings: Findings,
   ): void {
     const pausedUntil = this.#pausedUntil.get(shard.id);
-    if (pausedUntil !== undefined && !cluster.time.hasCome(pausedUntil)) return;
+    if (pausedUntil !== undefined && !cluster.time.hasPassed(pausedUntil)) return;
     const successor = successorOfMove(shard, move, cluster);
-    const isEmptied = primary.record.state === "DRAINING";
+    const isDraining = primary.record.state === "DRAINING";
     const from = primary.record.id;
     const underWay = releasing.get(from) ?? 0;
     const isLeaving = primary.heartbeat?.leaving === true;
     if (underWay >= (isLeaving ? groupOf(led.get(from) ?? 0) : limits.handOversPerNodeMax)) return;
-    const isAway = home !== undefined && move === undefined && primary.record.region !== home;
-    const goesHome = isAway && !isEmptied ? targetOf(shard, cluster, load, home) : undefined;
+    const isAbsent = home !== undefined && move === undefined && primary.record.region !== home;
+    const failsBack = isAbsent && !isDraining ? targetOf(shard, cluster, load, home) : undefined;
     const target =
-      successor ?? goesHome ?? (isEmptied ? targetOf(shard, cluster, load) : undefined);
+      successor ?? failsBack ?? (isDraining ? targetOf(shard, cluster, load) : undefined);
     if (target !== undefined) {
       releasing.set(from, underWay + 1);
       load.set(target.node, (load.get(target.node) ?? 0) + 1);
       const reason =
         successor !== undefined
           ? `operation ${move?.id} moves it`
-          : goesHome !== undefined
+          : failsBack !== undefined
             ? "failback to the home region"
             : "its node is draining";
       this.#add(shard, target, reason, findings);
-    } else if (!isEmptied && mayBeSplit(shard, split, move)) {
+    } else if (!isDraining && mayBeSplit(shard, split, move)) {
       releasing.set(from, underWay + 1);
       // A handover to the primary itself: the released shard is then split.
       this.#add(shard, primary.member, `operation ${split?.id} splits it`, findings);

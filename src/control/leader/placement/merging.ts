@@ -53,8 +53,8 @@ export class Merging {
     const attempt = this.#attempt;
     const pausing = shards.filter((shard) => pauseOf(state.underWay, shard) !== undefined);
     const isFit = (member: Member) => roster.active.some((one) => sameMember(one.member, member));
-    const isAble = shards.every(({ inSync }) => inSync.every(isFit));
-    const blocker = mergeBlocker(state, merge) ?? (isAble ? undefined : "a node is not ready");
+    const isEligible = shards.every(({ inSync }) => inSync.every(isFit));
+    const blocker = mergeBlocker(state, merge) ?? (isEligible ? undefined : "a node is not ready");
     if (pausing.length > 0) {
       attempt.pausedAt = time.now;
       const isWhole = blocker === undefined && pausing.length === shards.length;
@@ -66,10 +66,10 @@ export class Merging {
       return undefined;
     }
     const isFutile = attempt.moves > movesPerReplicaMax * state.settings.copies;
-    if (isFutile || time.hasCome(after(attempt.movedAt, mergeTimeoutMs))) {
+    if (isFutile || time.hasPassed(after(attempt.movedAt, mergeTimeoutMs))) {
       return { kind: "cancel-operation", id, reason: blocker ?? "the shards were not released" };
     }
-    if (!isAble || shards.some(({ pendingOp }) => pendingOp !== undefined)) return undefined;
+    if (!isEligible || shards.some(({ pendingOp }) => pendingOp !== undefined)) return undefined;
     const reason = `operation ${id} merges it`;
     if (blocker !== undefined) {
       const items = nextMove(shards, cluster);
@@ -78,7 +78,7 @@ export class Merging {
       return { kind: "begin-moves", items, together: false, parent: id, reason };
     }
     const { pausedAt } = attempt;
-    if (pausedAt !== undefined && !time.hasCome(after(pausedAt, cooldownMs))) return undefined;
+    if (pausedAt !== undefined && !time.hasPassed(after(pausedAt, cooldownMs))) return undefined;
     const items = shards.flatMap((shard) => {
       return shard.primary === undefined
         ? []

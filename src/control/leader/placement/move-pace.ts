@@ -50,10 +50,10 @@ export class Pace {
     const pauses = [...this.#began]
       .filter(([id]) => !began.has(id))
       .map(([, since]) => after(time.now, Math.min(time.now - since, pauseMsMax)));
-    this.#pausedUntil = [...this.#pausedUntil, ...pauses].filter((until) => !time.hasCome(until));
+    this.#pausedUntil = [...this.#pausedUntil, ...pauses].filter((until) => !time.hasPassed(until));
     this.#began = began;
-    const atOnce = Math.max(1, Math.floor(roster.active.length / nodesPerMove));
-    return atOnce - underWay.length - this.#pausedUntil.length;
+    const concurrency = Math.max(1, Math.floor(roster.active.length / nodesPerMove));
+    return concurrency - underWay.length - this.#pausedUntil.length;
   }
 }
 

@@ -37,15 +37,15 @@ export class MoveSchedule {
     const room = this.#pace.room(all, cluster);
     if (all.length > 0) {
       joinTargets(all, room, cluster, proposals);
-      this.#giveUp(all, cluster, proposals);
+      this.#cancelUnreachable(all, cluster, proposals);
     }
     for (const operation of underWay.values()) {
-      if (operation.kind === "drain") empty(operation, moves, cluster, proposals);
+      if (operation.kind === "drain") planDrainMoves(operation, moves, cluster, proposals);
     }
   }
 
   /** Abandons moves whose target has been down for longer than the wait for lost replicas. */
-  #giveUp(
+  #cancelUnreachable(
     moves: readonly MoveRecord[],
     { state, roster, time }: LeaderView,
     proposals: ProposalTracker,
@@ -59,7 +59,7 @@ export class MoveSchedule {
       this.#awaySince.set(id, since);
       const timeout = state.settings.leaseMs + state.settings.restoreAfterMs;
       // ⚑ dead-target-given-up
-      if (!time.hasCome(after(since, timeout)) || proposals.isShardBusy(shard)) continue;
+      if (!time.hasPassed(after(since, timeout)) || proposals.isShardBusy(shard)) continue;
       const reason = `${to.node} is unreachable`;
       proposals.propose({ kind: "cancel-operation", id, reason }, { shards: [shard], nodes: [] });
     }
@@ -79,7 +79,7 @@ function joinTargets(
   const { state, roster, slow } = cluster;
   // The joins proposed a moment ago are not yet counted among the transfers.
   if (proposals.isTopicBusy(topic)) return;
-  const queued = inTurn(
+  const queued = byPriority(
     moves.filter(
       ({ phase, what, parent }) =>
         phase === "queued" && what === "copy" && (room > 0 || parent === 0),
@@ -112,7 +112,10 @@ function joinTargets(
  * other move of a shard with a replica on the drained node. Last come moves to a node where another
  * replica is slow to join, since it may lack memory.
  */
-function inTurn(moves: readonly MoveRecord[], { state, slow }: LeaderView): readonly MoveRecord[] {
+function byPriority(
+  moves: readonly MoveRecord[],
+  { state, slow }: LeaderView,
+): readonly MoveRecord[] {
   const full = new Set(
     [...slow].flatMap((id) => state.shards[id]?.joining ?? []).map(({ node }) => node),
   );
@@ -142,10 +145,10 @@ class Transfers {
     if (isFill) this.#fills.set(node, (this.#fills.get(node) ?? 0) + 1);
   }
 
-  /** @param isAsked whether an operator is waiting for the new move */
-  hasRoom(node: NodeId, isAsked: boolean): boolean {
+  /** @param isManual whether an operator is waiting for the new move */
+  hasRoom(node: NodeId, isManual: boolean): boolean {
     const all = this.#all.get(node) ?? 0;
-    if (!isAsked) return all < limits.transfersPerNodeMax;
+    if (!isManual) return all < limits.transfersPerNodeMax;
     const fills = this.#fills.get(node) ?? 0;
     return fills < limits.askedFillsPerNodeMax && all < limits.askedTransfersPerNodeMax;
   }
@@ -174,7 +177,7 @@ function transfersOf(
 }
 
 /** Requests moves of the replicas that a draining node still holds. */
-function empty(
+function planDrainMoves(
   { id: parent, node }: DrainRecord,
   moves: ReadonlyMap<ShardId, MoveRecord>,
   { state, roster }: LeaderView,

@@ -3,7 +3,7 @@
 // primary-balance.ts evens out the primaries afterwards.
 
 import { after, type Duration, type Instant } from "../../../base/time.js";
-import { firstShardsFor } from "../../../model/first-shards.js";
+import { defaultShardCount } from "../../../model/first-shards.js";
 import { type Incarnation, slot } from "../../../model/ids.js";
 import type { Shard } from "../../../model/shard-map.js";
 import { slotCount } from "../../../model/slot.js";
@@ -37,16 +37,16 @@ export class Newcomers {
       isBusy ? [] : waiting.map((one) => [one.member.incarnation, since(one)]),
     );
     if (isBusy || proposals.isTopicBusy(topic)) return;
-    const isDue = waiting.every((one) => time.hasCome(after(since(one), cooldownMs)));
+    const isDue = waiting.every((one) => time.hasPassed(after(since(one), cooldownMs)));
     if (!isDue || !isQuiet(cluster, proposals)) return;
     // ⚑ few-shards-are-split-first
-    if (!wasSplitGivenUp(waiting, cluster) && splitFew(cluster, proposals)) return;
-    give(waiting, cluster, proposals);
+    if (!wasSplitAbandoned(waiting, cluster) && splitToDefaultCount(cluster, proposals)) return;
+    rebalanceOnto(waiting, cluster, proposals);
   }
 }
 
 /** Whether a split was cancelled or failed since the newcomers joined. If so, none is retried. */
-function wasSplitGivenUp(newcomers: readonly RosterEntry[], { state }: LeaderView): boolean {
+function wasSplitAbandoned(newcomers: readonly RosterEntry[], { state }: LeaderView): boolean {
   const joinedAt = Math.min(...newcomers.map(({ member }) => member.incarnation));
   return [...state.operations.values()].some(({ kind, phase, endedAt }) => {
     return kind === "split" && phase === "aborted" && (endedAt ?? 0) > joinedAt;
@@ -57,13 +57,13 @@ function wasSplitGivenUp(newcomers: readonly RosterEntry[], { state }: LeaderVie
  * Splits the shards of a cluster that started small, until it has the default count for its size.
  * Returns false if it has enough, or if the count was set explicitly.
  */
-function splitFew({ state, roster }: LeaderView, proposals: ProposalTracker): boolean {
+function splitToDefaultCount({ state, roster }: LeaderView, proposals: ProposalTracker): boolean {
   const { shards, settings } = state;
   const nodes = roster.active.filter(({ record }) => holdsItems(record)).length;
-  const wanted = firstShardsFor(nodes);
+  const wanted = defaultShardCount(nodes);
   if (!settings.autoSplit || shards.length >= wanted) return false;
   // ⚑ chosen-shards-stay
-  if (!mayHaveBegunSmall(shards)) return false;
+  if (!mayHaveDefaultLayout(shards)) return false;
   // A split would wait for a joining replica, which may in turn wait for the newcomers' memory.
   const wide = shards.filter(({ slots, joining }) => {
     return joining.length === 0 && slots.hi - slots.lo + 1 >= (2 * slotCount) / wanted;
@@ -81,15 +81,15 @@ function splitFew({ state, roster }: LeaderView, proposals: ProposalTracker): bo
  * boundary. The state does not record whether the count was explicit, so an explicit 16 or 32 also
  * matches.
  */
-function mayHaveBegunSmall(shards: readonly Shard[]): boolean {
+function mayHaveDefaultLayout(shards: readonly Shard[]): boolean {
   const boundaries = new Set(shards.map(({ slots }) => slots.lo));
-  return slotRanges(firstShardsFor(1)).every(({ lo }) => boundaries.has(lo));
+  return slotRanges(defaultShardCount(1)).every(({ lo }) => boundaries.has(lo));
 }
 
 /**
  * One round: a shard moves one replica in each, so a cluster that more than doubles needs several.
  */
-function give(
+function rebalanceOnto(
   newcomers: readonly RosterEntry[],
   { state }: LeaderView,
   proposals: ProposalTracker,

@@ -31,7 +31,7 @@ export class PrimaryBalance {
   /** No node is given more primaries before this time. */
   readonly #quietUntil: Instant;
   /** The inputs of the last pass that found nothing to do. */
-  #level: readonly unknown[] = [];
+  #balancedInputs: readonly unknown[] = [];
   /** Whether handovers have begun, which then continue until all nodes have their exact share. */
   #isBalancing = false;
 
@@ -82,15 +82,15 @@ export class PrimaryBalance {
   }
 
   #wanted({ state, roster, time }: LeaderView): readonly PlannedMove[] {
-    const able = roster.active
+    const eligible = roster.active
       .map(({ record }) => record.id)
-      .filter((node) => time.hasCome(this.#backoffUntil(node)));
-    const seen = [state.shards, state.nodes, able.join()];
-    if (seen.every((one, at) => one === this.#level[at])) return [];
-    const mayLead = (node: NodeId): boolean => able.includes(node);
+      .filter((node) => time.hasPassed(this.#backoffUntil(node)));
+    const seen = [state.shards, state.nodes, eligible.join()];
+    if (seen.every((one, at) => one === this.#balancedInputs[at])) return [];
+    const mayLead = (node: NodeId): boolean => eligible.includes(node);
     const moves = planRoles(state, { mayLead, isExact: this.#isBalancing });
     this.#isBalancing = moves.length > 0;
-    this.#level = this.#isBalancing ? [] : seen;
+    this.#balancedInputs = this.#isBalancing ? [] : seen;
     return moves;
   }
 

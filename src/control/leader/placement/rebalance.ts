@@ -35,9 +35,9 @@ export type NodeLoad = { readonly copies: number; readonly primaries: number };
 export function planRebalance(state: ControlState, only?: NodeId): readonly PlannedMove[] {
   const moves: PlannedMove[] = [];
   for (const site of sitesOf(state)) {
-    const board = new Board(state, site);
+    const draft = new PlacementDraft(state, site);
     const takes = (node: NodeId): boolean => only === undefined || node === only;
-    moves.push(...board.steps("copy", takes), ...board.steps("role", takes));
+    moves.push(...draft.steps("copy", takes), ...draft.steps("role", takes));
   }
   return merged(moves);
 }
@@ -48,10 +48,10 @@ export function planRebalance(state: ControlState, only?: NodeId): readonly Plan
  */
 export function planShares(state: ControlState, nodes: readonly NodeId[]): readonly PlannedMove[] {
   const moves = sitesOf(state).flatMap((site) => {
-    const board = new Board(state, site);
+    const draft = new PlacementDraft(state, site);
     // ⚑ placed-copy-stays
-    board.keepPlacedReplicas();
-    return board.steps("copy", (node) => nodes.includes(node));
+    draft.keepPlacedReplicas();
+    return draft.steps("copy", (node) => nodes.includes(node));
   });
   return merged(moves).slice(0, limits.movesPerRebalanceMax);
 }
@@ -71,13 +71,13 @@ export type RolesGoal = {
  */
 export function planRoles(state: ControlState, request: RolesGoal): readonly PlannedMove[] {
   return sitesOf(state).flatMap((site) =>
-    new Board(state, site, request).steps("role", request.mayLead),
+    new PlacementDraft(state, site, request).steps("role", request.mayLead),
   );
 }
 
 /** The ACTIVE nodes with less than half their share of replicas. */
-export function poorNodes(state: ControlState): ReadonlySet<NodeId> {
-  return new Set(sitesOf(state).flatMap((site) => new Board(state, site).poor()));
+export function underloadedNodes(state: ControlState): ReadonlySet<NodeId> {
+  return new Set(sitesOf(state).flatMap((site) => new PlacementDraft(state, site).underloaded()));
 }
 
 /** The load of every node now, or after these moves. */
@@ -105,7 +105,7 @@ export function loadsOf(
 type Placement = { holders: NodeId[]; primary: NodeId | undefined };
 
 /** Zone names are scoped to their region. */
-type Spot = { readonly region: string; readonly zone: string; readonly machine: string };
+type Location = { readonly region: string; readonly zone: string; readonly machine: string };
 
 function placementAfter(
   shard: Shard,
@@ -130,10 +130,10 @@ function merged(moves: readonly PlannedMove[]): readonly PlannedMove[] {
 type Candidates = { readonly led: Shard[]; readonly others: Shard[] };
 
 /** The working placement of all replicas during planning. */
-class Board {
+class PlacementDraft {
   readonly #nodes: readonly NodeRecord[];
   readonly #ring: Ring;
-  readonly #spots: ReadonlyMap<NodeId, Spot>;
+  readonly #locations: ReadonlyMap<NodeId, Location>;
   readonly #placements: Placement[];
   /** The shards that may still be moved, by the nodes that have replicas of them. */
   readonly #movable = new Map<NodeId, Set<Shard>>();
@@ -160,7 +160,7 @@ class Board {
     const isHere = (node: NodeId) => isAt(site, state.nodes.get(node));
     this.#weight = this.#nodes.reduce((sum, node) => sum + weightOf(node), 0);
     this.#ring = ringOf(this.#nodes.map((node) => ({ id: node.id, weight: weightOf(node) })));
-    this.#spots = new Map(
+    this.#locations = new Map(
       [...state.nodes.values()].map((node) => [
         node.id,
         { region: node.region, zone: zoneOf(node), machine: machineOf(node) },
@@ -220,7 +220,7 @@ class Board {
   }
 
   /** The nodes that would have to receive more replicas than they have. */
-  poor(): readonly NodeId[] {
+  underloaded(): readonly NodeId[] {
     return this.#nodes
       .filter((node) => Math.ceil(this.#share("copy", node)) > 2 * this.#of("copy", node.id))
       .map(({ id }) => id);
@@ -313,7 +313,7 @@ class Board {
    * Scores the number of distinct regions, zones and machines of the replicas, in that priority.
    */
   #spread(holders: readonly NodeId[]): number {
-    const sites = holders.flatMap((id) => this.#spots.get(id) ?? []);
+    const sites = holders.flatMap((id) => this.#locations.get(id) ?? []);
     const regions = new Set(sites.map(({ region }) => region)).size;
     const zones = new Set(sites.map(({ zone }) => zone)).size;
     const machines = new Set(sites.map(({ machine }) => machine)).size;

@@ -41,7 +41,7 @@ export function affordablePlans(
   }
   // ⚑ rebuild-evicts-nothing
   if (!areMoreDue && [...free.values()].every((bytes) => bytes >= 0)) return plans;
-  time.hasCome(after(time.now, recheckMs));
+  time.hasPassed(after(time.now, recheckMs));
   return plans.filter(({ shard }) => {
     // ⚑ unevictable-is-rebuilt-at-once
     if (sizes.get(shard.id)?.hasUnevictable) return true;

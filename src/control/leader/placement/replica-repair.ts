@@ -35,7 +35,7 @@ export class ReplicaRepair {
   readonly #requested = new Map<ShardId, { readonly item: DropItem; readonly at: Instant }>();
   #moves: ReadonlyMap<ShardId, MoveRecord> = new Map();
   #sites: readonly Site[] = [];
-  #isGiving: (node: NodeId) => boolean = () => false;
+  #isHandingOver: (node: NodeId) => boolean = () => false;
   /** Replica counts per node, cached when a shard has a surplus, since many others may too. */
   #counted: { shards: readonly Shard[]; copies: ReadonlyMap<NodeId, number> } | undefined;
   /** When the wait for each live spare replica's loss report began, by shard and member. */
@@ -44,15 +44,16 @@ export class ReplicaRepair {
   /**
    * Proposes any due changes, and returns the requests to send.
    * @param absent the nodes that are down or about to leave
-   * @param isGiving whether a leaving node still hands shards over: its replicas are dropped later
+   * @param isHandingOver whether a leaving node still hands shards over: its replicas are dropped
+   * later
    */
   plan(
     cluster: LeaderView,
     proposals: ProposalTracker,
     absent: Absent,
-    isGiving: (node: NodeId) => boolean,
+    isHandingOver: (node: NodeId) => boolean,
   ): readonly { readonly to: NodeId; readonly message: DropRequest }[] {
-    this.#isGiving = isGiving;
+    this.#isHandingOver = isHandingOver;
     this.#sites = sitesOf(cluster.state, absent.lost);
     this.#moves = movesByShard(cluster.state.underWay);
     const changes = [
@@ -182,12 +183,12 @@ export class ReplicaRepair {
     { state, roster, time }: LeaderView,
     awaited: Map<string, Instant>,
   ): boolean {
-    if (!owesReport(shard, member, state)) return false;
+    if (!mayReportLoss(shard, member, state)) return false;
     if (!roster.isLive(member)) return true;
     const name = `${shard.id}/${memberText(member)}`;
     const since = this.#awaitedSince.get(name) ?? time.now;
     awaited.set(name, since);
-    return !time.hasCome(after(since, state.settings.coldAfterMs));
+    return !time.hasPassed(after(since, state.settings.coldAfterMs));
   }
 
   #wasRequested(shard: Shard, member: Member): boolean {
@@ -210,14 +211,14 @@ export class ReplicaRepair {
         if (!hasMember(replicasOf(shard), requested.item.member)) this.#requested.delete(shard.id);
         else if (
           requested.item.epoch === shard.epoch &&
-          !time.hasCome(after(requested.at, heartbeatMs))
+          !time.hasPassed(after(requested.at, heartbeatMs))
         ) {
           continue;
         }
       }
       if (!isSettled(shard, state) || proposals.isShardBusy(shard.id)) continue;
       if (shard.primary === undefined || !roster.isLive(shard.primary)) continue;
-      const member = this.#superfluous(shard, cluster);
+      const member = this.#surplus(shard, cluster);
       if (member === undefined) continue;
       if (roster.isLeaving(member) && room-- <= 0) continue;
       const { id, epoch, configVersion } = shard;
@@ -242,7 +243,7 @@ export class ReplicaRepair {
       const requested = this.#requested.get(shard.id);
       const isAsked =
         requested?.item.epoch === shard.epoch && sameMember(requested.item.member, leaving);
-      if (isAsked && !time.hasCome(after(requested.at, state.settings.heartbeatMs))) underWay++;
+      if (isAsked && !time.hasPassed(after(requested.at, state.settings.heartbeatMs))) underWay++;
     }
     return groupOf(left) - underWay;
   }
@@ -252,12 +253,12 @@ export class ReplicaRepair {
    * for it afterwards. Otherwise, if there are too many, the one asked for before, or one on a
    * draining or full node.
    */
-  #superfluous(shard: Shard, { state, roster }: LeaderView): Member | undefined {
+  #surplus(shard: Shard, { state, roster }: LeaderView): Member | undefined {
     const spare = shard.inSync.filter(
       (member) => !sameMember(member, shard.primary) && roster.isLive(member),
     );
     const leaving = spare.find((member) => roster.isLeaving(member));
-    if (leaving !== undefined) return this.#isGiving(leaving.node) ? undefined : leaving;
+    if (leaving !== undefined) return this.#isHandingOver(leaving.node) ? undefined : leaving;
     if (spare.length + 1 <= replicasAt(this.#sites)) return undefined;
     const move = this.#moves.get(shard.id);
     // A move temporarily adds a surplus replica; the one to drop is its source.
@@ -328,7 +329,7 @@ function isSettled(shard: Shard, state: ControlState): boolean {
 }
 
 /** Whether this replica may still report a loss: a deposed primary that has not caught up. */
-function owesReport(shard: Shard, member: Member, state: ControlState): boolean {
+function mayReportLoss(shard: Shard, member: Member, state: ControlState): boolean {
   return state.losses.some(
     (loss) =>
       loss.shard === shard.id && loss.lostCount === "unknown" && sameMember(loss.from, member),

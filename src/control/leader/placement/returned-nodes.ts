@@ -6,7 +6,7 @@ import type { Shard } from "../../../model/shard-map.js";
 import type { ControlState } from "../../state/control-state.js";
 import type { ProposalTracker } from "../proposals.js";
 import type { LeaderView } from "../roster.js";
-import { loadsOf, planShares, poorNodes } from "./rebalance.js";
+import { loadsOf, planShares, underloadedNodes } from "./rebalance.js";
 
 /** Tracks returning nodes for one leader term. */
 export class ReturnedNodes {
@@ -24,14 +24,14 @@ export class ReturnedNodes {
   plan(cluster: LeaderView, proposals: ProposalTracker): void {
     const { state, roster } = cluster;
     const isBeginning = state.nodes.size <= this.#expectedNodes;
-    for (const id of comeSince(state, this.#readThrough, isBeginning)) this.#open.add(id);
+    for (const id of returnedSince(state, this.#readThrough, isBeginning)) this.#open.add(id);
     this.#readThrough = state.appliedIndex;
     if (this.#open.size === 0 || !isQuiet(cluster, proposals)) return;
-    const poor = poorNodes(state);
+    const underloaded = underloadedNodes(state);
     for (const { record } of roster.active) {
-      const isPoor = this.#open.delete(record.id) && poor.has(record.id);
+      const isUnderloaded = this.#open.delete(record.id) && underloaded.has(record.id);
       // The next node is handled once these moves have finished.
-      if (isPoor && fill(record.id, state, proposals)) return;
+      if (isUnderloaded && fill(record.id, state, proposals)) return;
     }
   }
 }
@@ -40,7 +40,7 @@ export class ReturnedNodes {
  * Nodes that registered a new process, or whose old one came back, after this entry. Nodes that
  * never registered before count only if they are expected.
  */
-function* comeSince(
+function* returnedSince(
   { history }: ControlState,
   index: number,
   areNewExpected: boolean,

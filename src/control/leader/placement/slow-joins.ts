@@ -25,7 +25,7 @@ export class SlowJoins {
       const entry = this.#since.get(id);
       const since = entry?.who === who ? entry : { who, at: time.now };
       this.#since.set(id, since);
-      if (time.hasCome(after(since.at, slowMs))) slow.add(id);
+      if (time.hasPassed(after(since.at, slowMs))) slow.add(id);
     }
     return slow;
   }

@@ -38,7 +38,7 @@ export class ExcludedRegions {
       return;
     }
     const overdue = alone.filter(({ id }) => {
-      return time.hasCome(after(this.#aloneSince.get(id) ?? time.now, regionPatienceMs));
+      return time.hasPassed(after(this.#aloneSince.get(id) ?? time.now, regionPatienceMs));
     });
     // ⚑ one-region-goes-on
     if (overdue.length === 0) return;

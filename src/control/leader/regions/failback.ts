@@ -28,6 +28,6 @@ export class Failback {
     if (this.#present?.names !== names) this.#present = { names, since: time.now };
     const waitMs = live.length === nodes.length ? cooldownMs : incompleteCooldownMs;
     // ⚑ home-rests-first
-    return time.hasCome(after(this.#present.since, waitMs)) ? home : undefined;
+    return time.hasPassed(after(this.#present.since, waitMs)) ? home : undefined;
   }
 }

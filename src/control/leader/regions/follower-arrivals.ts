@@ -24,8 +24,8 @@ export class FollowerArrivals {
   }
 
   /** Returns false for a response from another round. */
-  answered(from: NodeId, response: PositionResponse): boolean {
-    return this.#positions.answered(from, response);
+  onResponse(from: NodeId, response: PositionResponse): boolean {
+    return this.#positions.onResponse(from, response);
   }
 
   /** Closes the round if it is complete. Its responses are valid until the next call. */
@@ -35,7 +35,7 @@ export class FollowerArrivals {
   }
 
   /** Whether these replicas have all items, according to the round that has just ended. */
-  haveArrived({ id, coldEpoch }: Shard, members: readonly Member[]): boolean {
+  haveCaughtUp({ id, coldEpoch }: Shard, members: readonly Member[]): boolean {
     // A replica's items from before the last cold start are void.
     const complete = (this.#responses.get(id) ?? [])
       .filter(({ tailEpoch }) => tailEpoch >= coldEpoch)
@@ -44,12 +44,12 @@ export class FollowerArrivals {
   }
 
   /** Begins the next round, unless one is in progress. */
-  ask(
+  beginRound(
     requests: readonly PositionRequest[],
     time: PlanTime,
   ): readonly { readonly to: NodeId; readonly message: PositionQuery }[] {
     if (requests.length === 0 || this.#positions.shards !== undefined) return [];
-    if (!time.hasCome(after(this.#requestedAt, pauseMs))) return [];
+    if (!time.hasPassed(after(this.#requestedAt, pauseMs))) return [];
     this.#requestedAt = time.now;
     return this.#positions.begin(requests, time.now);
   }

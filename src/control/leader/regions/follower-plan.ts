@@ -36,8 +36,8 @@ export class FollowerPlan {
   }
 
   /** Returns false for a response from another round. */
-  answered(from: NodeId, response: PositionResponse): boolean {
-    return this.#arrivals.answered(from, response);
+  onResponse(from: NodeId, response: PositionResponse): boolean {
+    return this.#arrivals.onResponse(from, response);
   }
 
   /**
@@ -68,7 +68,7 @@ export class FollowerPlan {
     }
     if (items.length > 0) propose(items, proposals);
     else this.#spread(regions, cluster, proposals);
-    return this.#arrivals.ask(requests, time);
+    return this.#arrivals.beginRound(requests, time);
   }
 
   /**
@@ -95,8 +95,8 @@ export class FollowerPlan {
       const isBesideReplica = successors.length === 0;
       // ⚑ follower-arrives-first
       const isCovered = isBesideReplica
-        ? time.hasCome(after(since, overlapMs))
-        : this.#arrivals.haveArrived(shard, successors);
+        ? time.hasPassed(after(since, overlapMs))
+        : this.#arrivals.haveCaughtUp(shard, successors);
       drop.push(...spare.filter((member) => isCovered || !roster.isLive(member)));
       if (!isCovered) awaited.push(...successors);
     }
@@ -110,7 +110,7 @@ export class FollowerPlan {
     proposals: ProposalTracker,
   ): void {
     const { state, time } = cluster;
-    const slow = [...this.#spareSince].filter(([, at]) => time.hasCome(after(at, slowMs)));
+    const slow = [...this.#spareSince].filter(([, at]) => time.hasPassed(after(at, slowMs)));
     const room = this.#pace.room([...this.#spareSince.keys()], cluster);
     // Moves of replicas come first.
     if (state.underWay.size > 0 || slow.length > 0 || proposals.isTopicBusy(topic)) return;

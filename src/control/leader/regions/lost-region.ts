@@ -7,7 +7,10 @@ import type { LeaderView } from "../roster.js";
 const topic = "given-up";
 
 /** Clears the setting once all shards serve and every node of the region is back or removed. */
-export function planEndOfGivingUp({ state, roster }: LeaderView, proposals: ProposalTracker): void {
+export function planClearLostRegion(
+  { state, roster }: LeaderView,
+  proposals: ProposalTracker,
+): void {
   const { givenUp } = state.settings;
   if (givenUp === "" || proposals.isTopicBusy(topic)) return;
   const nodes = roster.all.filter(({ record }) => {

@@ -22,8 +22,8 @@ export class Promotions {
   }
 
   /** Returns false for a response from another round. */
-  answered(from: NodeId, response: PositionResponse): boolean {
-    return this.#positions.answered(from, response);
+  onResponse(from: NodeId, response: PositionResponse): boolean {
+    return this.#positions.onResponse(from, response);
   }
 
   /** Proposes what the last round decided and begins the next one if needed. */

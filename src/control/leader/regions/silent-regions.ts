@@ -6,7 +6,7 @@ import type { ControlState } from "../../state/control-state.js";
 import type { LeaderView } from "../roster.js";
 
 /** The regions without a reachable node. */
-export function silentRegions({ roster }: LeaderView): ReadonlySet<string> {
+export function unreachableRegions({ roster }: LeaderView): ReadonlySet<string> {
   const silent = new Set(roster.all.map(({ record }) => record.region));
   for (const { record, live, returned } of roster.all) {
     if (live || returned) silent.delete(record.region);
@@ -15,7 +15,7 @@ export function silentRegions({ roster }: LeaderView): ReadonlySet<string> {
 }
 
 /** Whether every in-sync replica that may still come back is in one of these regions. */
-export function isBehind(
+export function isInUnreachableRegions(
   regions: ReadonlySet<string>,
   shard: Shard,
   { roster, state }: LeaderView,
@@ -29,7 +29,10 @@ export function isBehind(
  * Derives the same from the log, for a leader elected later: all replicas are fenced, and each
  * other node of their regions is fenced, too, or has come back since.
  */
-export function wasBehind({ inSync }: Shard, { nodes, history }: ControlState): boolean {
+export function wasInUnreachableRegions(
+  { inSync }: Shard,
+  { nodes, history }: ControlState,
+): boolean {
   if (inSync.length === 0) return false;
   const holders = new Set<string>(inSync.map(({ node }) => node));
   const fencedAt = history.findLastIndex(({ kind, from }) => kind === "fence" && holders.has(from));
