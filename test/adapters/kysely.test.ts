@@ -41,7 +41,7 @@ describe.skipIf(isMissing)("cached Kysely queries", () => {
     });
   }
 
-  it("gives each caller a result of its own", async () => {
+  it("returns a separate result object to each caller", async () => {
     const query = () => db.selectFrom("person").selectAll().where("id", "=", 1).executeTakeFirst();
     const first = await query();
     if (first) first.first_name = "changed";

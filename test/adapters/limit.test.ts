@@ -44,7 +44,7 @@ describe.each([
   ["Express", withExpress],
   ["Fastify", withFastify],
 ])("%s", (_name, serve) => {
-  it("answers 429 above the limit, with the usual headers", async () => {
+  it("returns 429 above the limit, with the usual headers", async () => {
     const cache = new FakeCache();
     const url = await serve(cache, { max: 2, per: "1m" });
     const first = await fetch(url);
@@ -107,7 +107,7 @@ describe("rateLimit", () => {
       limiter({ ip }, answer, (error) => resolve(error ?? true));
     });
 
-  it("counts a strict limit apart from a general one", async () => {
+  it("counts a strict limit separately from a general one", async () => {
     const limits = new FakeCache().namespace("limits");
     const general = rateLimit(limits, { max: 9, per: "1m" });
     for (let at = 0; at < 3; at++) await passes(general, "10.0.0.1");

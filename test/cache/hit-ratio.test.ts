@@ -41,9 +41,12 @@ function hitRatio(trace: URL, eviction: EvictionPolicy, maxItems: number): numbe
 }
 
 describe("the hit ratio", () => {
-  it.runIf(existsSync(oltp))("of LRU on arc-OLTP at 9344 items is the simulator's", () => {
-    expect(hitRatio(oltp, "lru", 9344)).toBeCloseTo(0.6008, 3);
-  });
+  it.runIf(existsSync(oltp))(
+    "of LRU on arc-OLTP at 9344 items matches the reference simulator",
+    () => {
+      expect(hitRatio(oltp, "lru", 9344)).toBeCloseTo(0.6008, 3);
+    },
+  );
 
   it.runIf(existsSync(multi3))("of LFU beats LRU on lirs-multi3, a trace that loops", () => {
     expect(hitRatio(multi3, "lru", 373)).toBeCloseTo(0.2663, 3);

@@ -42,7 +42,7 @@ it.each(policies)("keeps items without a TTL and their pages under %s", (evictio
   expect(classOf(shard, "evictable").keys).toEqual(["expiring"]);
 });
 
-it.each(policies)("evicts an item that a catch-up repeats with a TTL under %s", (eviction) => {
+it.each(policies)("evicts an item that a catch-up resends with a TTL under %s", (eviction) => {
   const options = { config: { config: { eviction, maxItems: 2 } } };
   const [primary, replica] = [new LoneShard(options), new LoneShard(options)];
   for (const shard of [primary, replica]) for (const key of "ab") shard.send(setRequest(key, "v"));

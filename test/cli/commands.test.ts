@@ -128,7 +128,7 @@ describe("shard", () => {
 });
 
 describe("namespace", () => {
-  it("create --queue: settings that are given win", async () => {
+  it("create --queue: explicit settings override the preset", async () => {
     const args = ["namespace", "create", "jobs", "--queue", "redis_db=1", "trusted_outage=5m"];
     const { json } = await cachectlJson([...at, ...args, "--dry-run"]);
     const queue = { one_slot: true, eviction: "none", write_concern: "insync", redis_db: 1 };
@@ -232,7 +232,7 @@ describe("namespace", () => {
 });
 
 describe("items", () => {
-  it("are set, got, given a ttl and deleted", async () => {
+  it("support set, get, ttl and delete", async () => {
     const set = await cachectlJson([...at, "set", "k", "hello", "--ttl", "10m", "--tag", "t"]);
     expect(set).toMatchObject({ code: 0, json: { status: "STORED", key: "k", achieved: 2 } });
     const got = await cachectlJson([...at, "get", "k"]);

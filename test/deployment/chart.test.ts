@@ -38,7 +38,7 @@ function configOf(installation: Installation): NodeConfig {
   return readNodeConfig(parseFlags(args, nodeFlags), "/");
 }
 
-it("keeps in the plain manifest what Kubernetes cannot change in a running StatefulSet", () => {
+it("keeps the StatefulSet's immutable fields stable in the plain manifest", () => {
   expect(objectOf(plainObjects(), "StatefulSet", "cache")).toMatchObject({
     metadata: { namespace: "holdfast" },
     spec: {
@@ -96,7 +96,7 @@ describe.skipIf(!hasHelm)("the chart (needs helm in PATH or HELM_BIN)", () => {
     expect(secrets).toEqual([]);
   });
 
-  it("lets no other value reach the fields that Kubernetes cannot change", () => {
+  it("keeps immutable fields independent of all other values", () => {
     const set = ["image=other:2,cpu=2,podLabels.version=v2,redis=true,tls.enabled=false"];
     const [before, after] = [statefulSet(), statefulSet({ set })];
     expect({ ...after, template: undefined }).toEqual({ ...before, template: undefined });
@@ -166,7 +166,7 @@ describe.skipIf(!hasHelm)("the chart (needs helm in PATH or HELM_BIN)", () => {
     expect(configOf({ release }).id).toBe(`${release}-9`);
   });
 
-  it("keeps as text the names that YAML would read as something else", () => {
+  it("quotes names that YAML would not parse as strings", () => {
     const objects = chartObjects({ ...everything, release: "no", namespace: "2024" });
     expect(JSON.stringify(objects)).not.toMatch(/"(?:name|namespace|app)":(?:false|2024)/);
   });
@@ -184,7 +184,7 @@ describe.skipIf(!hasHelm)("the chart (needs helm in PATH or HELM_BIN)", () => {
     expect(chartText({ set })).not.toMatch(/ClusterRole|Secret|HTTPS/);
   });
 
-  it("lets its own pods and Prometheus through its network policy, and nobody else", () => {
+  it("admits only its own pods and Prometheus in its network policy", () => {
     const flags = [...(everything.flags ?? []), "--set-json", "networkPolicy.clients=[]"];
     const objects = chartObjects({ ...everything, flags });
     const own = {

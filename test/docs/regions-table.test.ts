@@ -6,7 +6,7 @@ import { plays } from "../../jepsen-like/scenarios/directed/what-fails.js";
 
 const columns = ["fails", "serves", "reads", "lost", "cure"] as const;
 
-it("has a script for each cell, and no script for a cell that is not there", () => {
+it("has a scenario for each table cell, and a cell for each scenario", () => {
   const page = readFileSync("docs/operations/multi-region.md", "utf8");
   const [, section = ""] = page.split("## What fails\n");
   const [block = ""] = section.split("\n\n").filter((part) => part.startsWith("|"));

@@ -117,7 +117,7 @@ it("exits only after its planned return is logged, even if all nodes stop", () =
   expect(world.isGone).toBe(true);
 });
 
-it("announces nothing without a leader, or alone", () => {
+it("announces no shutdown without a leader or in a single-node cluster", () => {
   for (const alone of [true, false]) {
     const { world, step } = stoppingNode();
     world.shard = { primary: member("n2"), inSync: [member("n2")] };

@@ -52,7 +52,7 @@ it("applies the oldest writes when too many wait", () => {
   expect(applied).toEqual([oldest]);
 });
 
-it("never holds the commit of a long operation, whose keys are released", () => {
+it("never throttles the commit of a long operation, whose keys are unlocked", () => {
   const { applied, write } = throttled();
   const { key } = write(large("a")) as { key: Uint8Array };
   const commit = write({ kind: "step", key, program: {} } as never);

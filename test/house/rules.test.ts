@@ -123,7 +123,7 @@ describe("the layer rules", () => {
     }
   });
 
-  it("pass a sound tree, and fail when a source file was not read", () => {
+  it("pass a valid tree, and fail when a source file was not read", () => {
     using tree = makeScratch();
     tree.write({ ...valid, "src/base/circle.ts": exporting("c") });
     const layers = ["scripts/layers.mjs", "--root", tree.root] as const;
@@ -239,14 +239,11 @@ describe("the tidy rules", () => {
       ["noForeignWords", "package-lock.json", `"resolved"${": 1"}`, '"integrity": 1'],
     ];
 
-  it.each(cases)(
-    "%s finds what is wrong in %s and passes what is right",
-    (name, path, bad, good) => {
-      const rule = rules[name] as (file: rules.HouseFile) => rules.Finding[];
-      expect(rule({ path, text: bad })).toHaveLength(1);
-      expect(rule({ path, text: good })).toEqual([]);
-    },
-  );
+  it.each(cases)("%s reports violations in %s and accepts valid code", (name, path, bad, good) => {
+    const rule = rules[name] as (file: rules.HouseFile) => rules.Finding[];
+    expect(rule({ path, text: bad })).toHaveLength(1);
+    expect(rule({ path, text: good })).toEqual([]);
+  });
 
   it.each(["utils", "raft-helpers", "common", "shard-manager", "types", "raft-part2"])(
     "fileName refuses %s.ts",

@@ -234,7 +234,7 @@ describe.skipIf(!hasRedis7())("a one-time import (needs redis-server 7 or newer)
     expect([code, await listener.client().get("k")]).toEqual([1, "v"]);
   });
 
-  it("imports nothing of a damaged file, and says what is wrong with it", async () => {
+  it("imports nothing from a corrupt file, and reports the problem", async () => {
     await using old = await RedisProcess.start();
     const client = old.client();
     await client.multi().set("a", "first value").hset("h", "a", 1).xadd("s", "1-1", "a", 1).exec();

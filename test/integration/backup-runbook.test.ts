@@ -55,7 +55,7 @@ afterAll(async () => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-it("backs up and restores a cluster as the page says", async () => {
+it("backs up and restores a cluster as documented", async () => {
   const page = readFileSync(join(home, "docs/operations/backup-and-recovery.md"), "utf8");
   for (const { line, output } of codeBlocks(page).flatMap(({ code }) => shellCommands(code))) {
     const [program, ...argv] = line.replace(" …", "").split(" ");

@@ -130,7 +130,7 @@ it("sends each value to a region once, and reads it there", async () => {
   });
 });
 
-it("has deleted a key everywhere when the receipt says so", async () => {
+it("has deleted a key in all regions by the time the receipt arrives", async () => {
   await untilReadNear(await writeAll());
   await deleteAll();
 });

@@ -94,7 +94,7 @@ it.each([
   expect(await remainingAfter(true, false)).toBe(9);
 });
 
-it("keeps what CONFIG SET chose until a policy changes that setting", async () => {
+it("keeps a CONFIG SET value until a policy changes that setting", async () => {
   const { out: policy } = await run("export");
   const config = async () => (await cache.admin.namespace("pages")).config;
   await redis.select(1);

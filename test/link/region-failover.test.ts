@@ -30,7 +30,7 @@ async function application(kind: "open" | "cut", more: ConnectOptions = {}) {
   return { cache, proxy };
 }
 
-it("moves linked namespaces and calls in flight, and returns without an old value", async () => {
+it("fails over linked namespaces and in-flight calls, and fails back without stale reads", async () => {
   const { cache, proxy } = await application("open", { near: { maxBytes: "1mb" } });
   const reasons: string[] = [];
   cache.on("failover", ({ to, reason }) => reasons.push(`${to} ${reason}`));
@@ -99,7 +99,7 @@ it("starts in the fallback, and shares Next.js entries with that region's instan
   for (const one of [guest, native]) expect(await one.get("key", ["path"])).toBeUndefined();
 });
 
-it("repeats a flush, an update of an absent key and a replaced Next.js entry", async () => {
+it("replays a flush, an update of an absent key and a replaced Next.js entry", async () => {
   await pair.stopLinks();
   const { cache, proxy } = await application("open");
   const own = createUseCacheHandler(cache, { namespace: "pages" });

@@ -10,7 +10,7 @@ import {
 } from "../../src/model/argument-check.js";
 import { limits } from "../../src/model/limits.js";
 
-it("names the argument, what was given and what is allowed", () => {
+it("reports the argument, its value and the allowed range", () => {
   expect(keyProblem(new Uint8Array(0))?.message).toBe("key has 0 bytes; expected 1 to 65536");
   expect(valueProblem(new Uint8Array(limits.valueBytesMax + 1))).toEqual({
     code: "ITEM_TOO_LARGE",

@@ -43,7 +43,7 @@ describe("voter health", () => {
     expect(health({ voters: five, silentVoters: ["n5"] }).isHealthy).toBe(true);
   });
 
-  it("is unhealthy when one of several nodes votes alone, but not in a small cluster", () => {
+  it("is unhealthy with a single voter among several nodes, except in a small cluster", () => {
     const alone = health({ voters: ["n2"] });
     expect(alone.isHealthy).toBe(false);
     expect(alone.summary).toContain("only n2 is a voter, and losing it stops the cluster");
@@ -62,7 +62,7 @@ it("is healthy, with a note, with fewer nodes than the replication factor", () =
   });
 });
 
-it("is unhealthy while a node does not answer", () => {
+it("is unhealthy while a node is unresponsive", () => {
   expect(health({ silent: ["n3"] })).toMatchObject({
     isHealthy: false,
     problems: ["n3 does not answer"],

@@ -104,7 +104,7 @@ describe("assignments", () => {
     expect(parsed).toEqual({ ok: true, config: { ...defaultNamespaceConfig, ...changed } });
   });
 
-  it("name field, value and what is allowed when a value is wrong", () => {
+  it("report the field, the invalid value and the allowed values", () => {
     expect(problems("eviction=fifo")).toBe(
       'eviction: "fifo" is unknown; use lru, lfu, tinylfu, s3fifo, adaptive, none, ' +
         "volatile-lru, volatile-lfu",
@@ -121,7 +121,7 @@ describe("assignments", () => {
     expect(problems("write_concern=quorum")).toMatch(/use async, coherent, insync$/);
   });
 
-  it("suggest the field that was meant and list all", () => {
+  it("suggest the closest field name and list all fields", () => {
     const text = problems("evction=lru");
     expect(text).toContain('unknown field "evction" (did you mean eviction?)');
     for (const name of namespaceFieldNames) expect(text).toContain(name);
@@ -152,7 +152,7 @@ describe("assignments", () => {
     expect(tooNewIn(config("read_mode=any"), 1)).toBeUndefined();
   });
 
-  it("never throw, whatever is typed", () => {
+  it("never throw on any input", () => {
     fc.assert(
       fc.property(fc.array(fc.string(), { maxLength: 4 }), (assignments) => {
         parseNamespaceAssignments(assignments, defaultNamespaceConfig);
@@ -193,7 +193,7 @@ describe("the API representation", () => {
 });
 
 describe("checks", () => {
-  it("find nothing wrong with the defaults", () => {
+  it("accept the defaults", () => {
     expect(checkNamespaceConfig(defaultNamespaceConfig)).toEqual([]);
     expect(checkNamespaceConfig(firstNamespaceConfig)).toEqual([]);
   });

@@ -59,7 +59,7 @@ describe("members", () => {
     expect([memberText(one), memberText(undefined)]).toEqual(["n1@4", "none"]);
   });
 
-  it("of a shard are its primary, backups and joining copies", () => {
+  it("of a shard are its primary, backups and joining replicas", () => {
     expect(replicasOf(shard)).toEqual([one, two, restarted]);
     expect(replicasOf({ ...shard, primary: undefined })).toEqual([two, restarted]);
     expect(expectationOf(shard)).toEqual({ shard: 3, epoch: 17, configVersion: 21 });

@@ -87,7 +87,7 @@ describe.skipIf(isMissing)("a table", () => {
     for (const key of ["0", "01", "one"]) expect(await users().get(key)).toBeUndefined();
   });
 
-  it("is written by sets and deletes before they are answered", async () => {
+  it("is written by sets and deletes before they are acknowledged", async () => {
     await users().set("200", { id: 200, name: "created" });
     expect(await row(200)).toEqual({ id: 200, org_id: null, name: "created" });
     expect(await users().get("200")).toEqual({ id: 200, org_id: null, name: "created" });

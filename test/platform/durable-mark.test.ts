@@ -17,7 +17,7 @@ function readAgain(): number {
   return number;
 }
 
-it("remembers the number that was written last", () => {
+it("returns the last written number", () => {
   const mark = new DurableMark(path);
   for (const number of [1, 77, 2 ** 40]) {
     mark.write(number);

@@ -121,7 +121,7 @@ it("restores the identity file from the store, and refuses that of another store
   await expect(openLogStore(directory.path)).rejects.toMatchObject({ code: "CORRUPT" });
 });
 
-it("names the directory when another holder has it open", async () => {
+it("reports the directory when it is locked", async () => {
   using directory = scratch();
   const holder = await openLogStore(directory.path);
   const second = await openLogStore(directory.path).catch((error: unknown) => error);
@@ -132,7 +132,7 @@ it("names the directory when another holder has it open", async () => {
   await (await openLogStore(directory.path)).close();
 });
 
-it("names the directory when it cannot be made", async () => {
+it("reports the directory when it cannot be created", async () => {
   using directory = scratch();
   const file = join(directory.path, "file");
   writeFileSync(file, "");
@@ -141,7 +141,7 @@ it("names the directory when it cannot be made", async () => {
   expect((error as Error).message).toContain(join(file, "data"));
 });
 
-it.skipIf(!existsSync("/dev/full"))("names the directory when the disk is full", async () => {
+it.skipIf(!existsSync("/dev/full"))("reports the directory when the disk is full", async () => {
   using directory = scratch();
   symlinkSync("/dev/full", join(directory.path, "durable-mark"));
   const error = await openLogStore(directory.path).catch((reason: unknown) => reason);

@@ -249,7 +249,7 @@ describe("content delivery networks", () => {
     expect(next.lines).not.toContain("purged all");
   });
 
-  it("names a refusing cache in the receipt, and keeps cached queries apart from it", async () => {
+  it("reports a failing proxy in the receipt, without affecting cached queries", async () => {
     const { index } = await cache.admin.createNamespace("queries", {});
     await cache.admin.waitEffective("queries", index, { timeoutMs: 60_000 });
     const refusals: { status: number }[] = [];

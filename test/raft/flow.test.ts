@@ -152,7 +152,7 @@ describe("caps", () => {
     for (const name of ["n1", "n2", "n3"]) expect(cluster.status(name).uncommittedBytes).toBe(0);
   });
 
-  it("appends are cut at maxAppendBytes; a larger entry goes alone", () => {
+  it("appends are limited to maxAppendBytes, and a larger entry is sent alone", () => {
     const node = new LoneNode({ config });
     node.lead();
     node.ack("n2", 1);
@@ -162,7 +162,7 @@ describe("caps", () => {
     expect(sizes).toEqual([2, 1, 1]);
   });
 
-  it("an entry larger than the window left waits until it has the window to itself", () => {
+  it("an entry larger than the remaining window waits until the window is empty", () => {
     const node = new LoneNode({ config: { ...config, maxInflightBytes: 4000 } });
     node.lead();
     node.ack("n2", 1);

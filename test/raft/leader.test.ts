@@ -191,7 +191,7 @@ describe("pre-vote", () => {
     ]);
   });
 
-  it("a late grant of an earlier round elects nobody", () => {
+  it("a late grant from an earlier round is ignored", () => {
     const node = new LoneNode();
     node.timeOut();
     node.receive("n2", 5, heartbeat);
@@ -250,7 +250,7 @@ describe("leadership transfer", () => {
 });
 
 describe("membership", () => {
-  it("a learner is added, fed and removed", () => {
+  it("a learner is added, caught up and removed", () => {
     const cluster = new Cluster();
     cluster.elect("n1");
     cluster.propose("n1", "a");

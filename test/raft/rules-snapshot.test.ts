@@ -56,7 +56,7 @@ describe("R6 snapshots", () => {
     expect(cluster.node("n3").words).toEqual(["alpha", "beta", "gamma"]);
   });
 
-  it("R6 a damaged snapshot is not installed, and asked for again", () => {
+  it("R6 a damaged snapshot is not installed, and is requested again", () => {
     const cluster = new Cluster({ config: { snapshotChunkBytes: 10 } });
     cluster.elect("n1");
     cluster.cut("n3");

@@ -104,7 +104,7 @@ describe("R1 one synced batch before anything that promises durability", () => {
     expect(node.status.commitIndex).toBe(2);
   });
 
-  it("R1 a truncation that meets a batch in flight is repaired by the next", () => {
+  it("R1 a truncation that overlaps a batch in flight is repaired by the next", () => {
     const node = new LoneNode({ log: [1] });
     node.hand("n2", 2, append([1, 1], [2, 2, 2]));
     node.node.begin();
@@ -211,7 +211,7 @@ describe("R4 ReadIndex", () => {
     expect(node.node.reads).toHaveLength(3);
   });
 
-  it("R4 answers under unknown tokens, or none, are dropped", () => {
+  it("R4 responses with an unknown or missing token are dropped", () => {
     const node = leaderOf(["n1", "n2", "n3"]);
     node.raft.readIndex(1);
     node.work();
@@ -261,7 +261,7 @@ describe("R4 ReadIndex", () => {
     expect(node.node.reads).toEqual([{ token: 1, outcome: "confirmed", index: 1 }]);
   });
 
-  it("R4 a leader that was replaced without knowing confirms nothing", () => {
+  it("R4 a stale leader confirms no reads", () => {
     const cluster = new Cluster();
     cluster.elect("n1");
     cluster.cut("n1");
@@ -315,7 +315,7 @@ describe("R5 votes are denied while a leader is active", () => {
     }
   });
 
-  it("R5 a follower ahead in term is not shut out: the leader steps down and all go on", () => {
+  it("R5 a follower with a higher term can rejoin, because the leader steps down", () => {
     const cluster = new Cluster();
     cluster.elect("n1");
     const ahead = new LoneNode({ term: 9 });
@@ -354,13 +354,13 @@ describe("R12 a node with a slow disk", () => {
     return node;
   };
 
-  it("R12 campaigns soon although it is slow, when nobody else does", () => {
+  it("R12 campaigns soon if no other node does", () => {
     const node = slowFollower();
     expect(only(node.pass(1500), "vote"), "others go first").toEqual([]);
     expect(only(node.pass(1500), "vote")).not.toEqual([]);
   });
 
-  it("R12 leaves the election to others for as long as they try", () => {
+  it("R12 defers to other candidates while they campaign", () => {
     const node = slowFollower();
     for (let passed = 0; passed < 8000; passed += 500) {
       expect(only(node.pass(500), "vote")).toEqual([]);
@@ -368,7 +368,7 @@ describe("R12 a node with a slow disk", () => {
     }
   });
 
-  it("R12 does not wait for one that it could not elect", () => {
+  it("R12 does not defer to a candidate that it could not vote for", () => {
     const node = slowFollower();
     const sent = Array.from({ length: 6 }, () => {
       node.receive("n3", 2, vote([0, 0], { preVote: true }));

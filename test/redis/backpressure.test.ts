@@ -6,7 +6,7 @@ import { startRedisNode } from "./redis-node.js";
 
 afterEach(() => void vi.restoreAllMocks());
 
-it("begins only a part of a pipeline while writes are throttled", async () => {
+it("executes only part of a pipeline while writes are throttled", async () => {
   await using node = await startRedisNode();
   const [writer, other] = [node.client(), node.client()];
   await Promise.all([writer.set("a", "1"), other.ping()]);

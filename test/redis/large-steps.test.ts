@@ -107,7 +107,7 @@ it("does not restart a scan that deletes most of what it returns", async () => {
   expect(returned).toBeLessThan(2 * 3000);
 });
 
-it("ends the scan of a set that is rebuilt again and again", async () => {
+it("terminates the scan of a set that is rebuilt repeatedly", async () => {
   const seen = new Set<string>();
   let [cursor, calls] = ["0", 0];
   do {

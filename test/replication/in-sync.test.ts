@@ -146,7 +146,7 @@ describe("a shrink", () => {
     expect(world.primary.replica.acked()).toBe(written);
   });
 
-  it("is proposed for a replica that is silent while idle, not for one that answers", () => {
+  it("is proposed for an idle replica only if it stops responding", () => {
     const world = new World(1).formed("n1", "n2", "n3");
     world.run(3000);
     expect(world.shard.inSync).toHaveLength(3);
@@ -189,7 +189,7 @@ describe("a shrink", () => {
   });
 });
 
-it("acks at once what a lone primary writes, and counts the replicas that have it", () => {
+it("acks writes immediately without backups, and counts the replicas that have them", () => {
   const world = new World(1).formed("n1");
   const alone = world.primary.set("a", "1", world.instant);
   expect(world.primary.replica.acked()).toBe(alone);

@@ -183,7 +183,7 @@ describe("routing and batching", () => {
 });
 
 describe("connecting", () => {
-  it("uses any endpoint that answers", async () => {
+  it("uses any endpoint that responds", async () => {
     const endpoints = ["127.0.0.1:1", cluster.node("n2").address];
     await using other = await connect({ endpoints });
     expect(other.map.nodes.size).toBe(3);

@@ -61,7 +61,7 @@ it("round-trips any bytes into a new buffer, even those that look compressed", (
   );
 });
 
-it("writes nothing that it would not read, and names a wrong option", () => {
+it("writes only values that it can read back, and reports an invalid option", () => {
   const tooLarge = () => compressed(bytes, { maxBytes: 100 }).encode(new Uint8Array(101));
   expect(tooLarge).toThrow(expect.objectContaining({ code: "ITEM_TOO_LARGE" }));
   expect(() => compressed(text, { algorithm: "gzip" as never })).toThrow("not gzip");
@@ -70,12 +70,9 @@ it("writes nothing that it would not read, and names a wrong option", () => {
   expect(() => compressed(json as never)).toThrow("needs a codec");
 });
 
-it.skipIf(hasZstd)(
-  "says that this Node.js has no zstd, when it is chosen and when it is met",
-  () => {
-    expect(() => compressed(text, { algorithm: "zstd" })).toThrow("zstd needs Node.js 22.15");
-    const stored = compressed(text).encode(page.html);
-    stored[4] = 3;
-    expect(() => compressed(text).decode(stored)).toThrow("zstd needs Node.js 22.15");
-  },
-);
+it.skipIf(hasZstd)("reports missing zstd support, both when configured and when decoding", () => {
+  expect(() => compressed(text, { algorithm: "zstd" })).toThrow("zstd needs Node.js 22.15");
+  const stored = compressed(text).encode(page.html);
+  stored[4] = 3;
+  expect(() => compressed(text).decode(stored)).toThrow("zstd needs Node.js 22.15");
+});

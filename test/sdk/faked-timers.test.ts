@@ -14,7 +14,7 @@ function fakeAll(): void {
   vi.spyOn(process, "nextTick").mockImplementation(() => undefined);
 }
 
-it("answers while timers are faked", async () => {
+it("works while timers are faked", async () => {
   const items = new FakeCache().namespace("default", { codec: text });
   const load = vi.fn(async () => "loaded");
   fakeAll();

@@ -127,7 +127,7 @@ describe("cachectl", () => {
     writeFileSync(file, before);
   });
 
-  it("takes keys from files, and leaves no key, value or token behind", async () => {
+  it("reads keys from files, and leaves no key, value or token behind", async () => {
     const [key, value] = ["key-f3c1", "value-9a7e"];
     const file = join(home, "key");
     writeFileSync(file, `${key}\n`);

@@ -145,7 +145,7 @@ async function triggerEvents(database: number, name: string, mark: string): Prom
 const kindsWhere = (all: Map<string, Listener>, holds: (one: Listener) => boolean): string[] =>
   [...all].filter(([, one]) => holds(one)).map(([kind]) => kind);
 
-it("delivers what comes from a readable database, and nothing else", async () => {
+it("delivers messages only from databases that the user may read", async () => {
   const all = await subscribers(await cluster.user("report", ["reader shop"]), "orders");
   const witnesses = await subscribers(cluster.root, "orders");
   await triggerEvents(databases.pay, "orders", "of-pay");

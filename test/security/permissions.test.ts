@@ -331,7 +331,7 @@ it("shows and changes nothing of one team through any command of another", async
   expect(await root.call("CONFIG", "GET", "slowlog-max-len")).toEqual(["slowlog-max-len", "4000"]);
 });
 
-it("lets users end their own connections, and operators those of others", async () => {
+it("lets users kill their own connections, and operators any connection", async () => {
   const [own, other] = [tokens.get("reader"), tokens.get("operator")];
   for (const token of [own, other]) {
     const [victim, killer] = [await cluster.redis(own), await cluster.redis(token)];

@@ -42,7 +42,7 @@ it("signs a client out with RESET", async () => {
   expect(answers).toEqual(["+OK", "$-1", "+RESET", "-NOAUTH", "+OK", "$-1"]);
 });
 
-it("takes a token from clients that name the user default, but no other wrong name", async () => {
+it("accepts a token with the username default, but not with another wrong username", async () => {
   const { token } = await secure.admin.admin.users.newToken("admin");
   const send = (user: string) => repliesTo([["AUTH", user, token]]);
   expect([await send("default"), await send("admin"), await send("nobody")]).toEqual([

@@ -218,7 +218,7 @@ describe("a mistyped URL", () => {
     ["http://[::1]:6081/path?q=1", "http://[::1]:6081/path?q=1"],
     ["localhost:port", "localhost:port"],
     ["/backups/dump.rdb", "/backups/dump.rdb"],
-  ])("keeps what helps to find the mistake in %s", (given, expected) => {
+  ])("keeps the non-secret parts of %s", (given, expected) => {
     expect(redacted(given)).toBe(expected);
   });
 });

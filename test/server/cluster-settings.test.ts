@@ -74,7 +74,7 @@ describe("cachectl cluster", () => {
     expect(settings().leaseGoalMs ?? settings().leaseMs).toBe(2000);
   });
 
-  it("says that there is nothing to upgrade to", async () => {
+  it("reports that no upgrade is available", async () => {
     const { code, out } = await cachectl([...at, "upgrade"]);
     expect([code, out]).toEqual([
       0,

@@ -47,7 +47,7 @@ function nodeWith(facts: object) {
   return { state, pass };
 }
 
-it("is outside when others lead the cluster and give it no lease", () => {
+it("is excluded when the cluster has a leader that grants it no lease", () => {
   const { state, pass } = nodeWith({ leader: "n1" });
   expect(pass(2)).toBe(false);
   expect(pass(2)).toBe(true);
@@ -68,15 +68,15 @@ it.each([
   ["is a voter that may be the last one", { voters: { votes: true } }],
   ["has reached others, who have no leader, either", { reached: ["n1"] }],
   ["ends", { leader: "n1", leaving: true }],
-])("is not outside while it %s", (_what, facts) => {
+])("is not excluded while it %s", (_what, facts) => {
   expect(nodeWith(facts).pass(60)).toBe(false);
 });
 
-it("is outside when it has reached nobody since its start and has no vote", () => {
+it("is excluded if it is a non-voter that has reached no peer since startup", () => {
   expect(nodeWith({}).pass(20)).toBe(true);
 });
 
-it("fails the scrape of a node outside, but shows its figures to those who insist", async () => {
+it("fails the scrape of an excluded node, unless the request has ?always", async () => {
   const server = new HttpServer({
     notReady: () => "no lease",
     metrics: () => Promise.resolve("holdfast_lease_held 0\n"),

@@ -213,7 +213,7 @@ describe("one node", () => {
     expect(child.exitCode).toBe(0);
   });
 
-  it("says in one line that its directory is in use or damaged", async () => {
+  it("reports in one line that its directory is in use or damaged", async () => {
     const data = scratch();
     const port = basePort();
     const args = ["--id", "n1", "--data", data, "--http", "none", "--shards", "4", "--listen"];
@@ -230,7 +230,7 @@ describe("one node", () => {
     expect(third.errors()).toMatch(/^holdfast: .*CURRENT is damaged: .*\n$/);
   });
 
-  it("says in one line that its port is in use, and that its directory cannot be made", async () => {
+  it("reports in one line that its port is in use, and that its directory cannot be created", async () => {
     const data = scratch();
     const port = basePort();
     const other = createServer().listen(port, "127.0.0.1");

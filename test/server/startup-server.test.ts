@@ -4,7 +4,7 @@ import { expect, it } from "vitest";
 import { StartupServer } from "../../src/server/node/startup-server.js";
 import { freePort } from "../support/port-block.js";
 
-it("closes although a prober's handshake ends only afterwards", async () => {
+it("closes even while a probe's handshake is pending", async () => {
   const port = await freePort();
   let onHandshake: (endHandshake: () => void) => void = () => undefined;
   const handshake = new Promise<() => void>((resolve) => {

@@ -5,7 +5,7 @@ import { epoch } from "../../src/model/ids.js";
 import { backup, self, shard, state } from "../driver/shard/single-primary.js";
 import { listener } from "./fast-path-client.js";
 
-it("answers a batch in order, and counts it", () => {
+it("serves a batch in order, and counts its requests", () => {
   const { plain, get, set, meter } = listener();
   expect(plain.begin()).toBe(true);
   expect([get(), set("a"), get(), set("b"), set("long"), get()].join()).toBe(

@@ -149,7 +149,7 @@ function listAll(shards: Shards, count: number, meanwhile: () => void): string[]
   return keys;
 }
 
-it("returns every key while shards are split, whatever answer comes first", () => {
+it("returns every key while shards are split, in any response order", () => {
   for (let seed = 1; seed <= 40; seed++) {
     const shards = new Shards(seed, { shards: 12, keys: 700 });
     const keys = listAll(shards, shards.random.between(1, 300), () => {
@@ -196,7 +196,7 @@ it("returns every key once while no shard is split", () => {
   );
 });
 
-it("asks several shards at once, but few more than a page needs", () => {
+it("queries shards concurrently, but few more than a page needs", () => {
   const sparse = new Shards(1, { shards: 256, keys: 10 });
   listAll(sparse, 1000, () => undefined);
   expect(sparse.mostAtOnce).toBe(16);
@@ -206,7 +206,7 @@ it("asks several shards at once, but few more than a page needs", () => {
   expect(dense.mostAtOnce).toBeLessThanOrEqual(2);
 });
 
-it("reads thousands of shards that answer at once", () => {
+it("scans thousands of shards that respond synchronously", () => {
   const shards = new Shards(1, { shards: 16_384, keys: 100 });
   shards.answersAtOnce = true;
   expect(listAll(shards, 1000, () => undefined)).toHaveLength(100);

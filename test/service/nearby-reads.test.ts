@@ -71,7 +71,7 @@ it("accepts unbounded staleness only when the whole region is partitioned", () =
   expect(ask()).toBe("STALE");
 });
 
-it("asks another neighbour while the first one is silent", () => {
+it("tries another local node while the first is unresponsive", () => {
   const [first, second] = [self, backup];
   const far = { ...backup, node: nodeId("n3") };
   const held = shard(5, [], { primary: far, backups: [first, second] });

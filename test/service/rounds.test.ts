@@ -43,7 +43,7 @@ it("puts calls that arrive during a round into the next one, even for the same t
   expect(later.size).toBe(0);
 });
 
-it("reunites callers that take turns", () => {
+it("merges alternating callers into one round", () => {
   const { add, turn, started } = fixture();
   add(["a"]);
   turn();
@@ -67,7 +67,7 @@ it("does not wait for a stuck round", () => {
   expect(started.map(({ tags }) => tags)).toEqual(["stuck", "b", "c"]);
 });
 
-it("separates other options, other deadlines and too many tags", () => {
+it("uses separate rounds for different options or deadlines, and for too many tags", () => {
   const { add, turn, started } = fixture();
   const many = Array.from({ length: 1024 }, (_, at) => `t${at}`);
   add(["a"]);

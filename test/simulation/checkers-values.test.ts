@@ -96,12 +96,12 @@ describe("members that are added once", () => {
     expect(check(lost, { losses: [loss(10, 6)] }), "later than the read").toBe("set");
   });
 
-  it("took effect twice when they are there twice", () => {
+  it("are duplicates when they are present twice", () => {
     expect(check([added, get("2", [5, 6])])).toBe("set");
     expect(check([add(1, [0, 1], { value: "2", version: 8 })])).toBe("set");
   });
 
-  it("are phantoms when their add surely failed", () => {
+  it("are phantoms when their add definitely failed", () => {
     const failed: Entry = { action: { f: "increment", delta: 1 }, at: [0, 1], ending: "fail" };
     expect(check([failed, get("1", [5, 6])])).toBe("set");
     expect(check([failed, get(undefined, [5, 6])])).toBeUndefined();

@@ -187,7 +187,7 @@ describe("the register linearizability checker", () => {
     expect(check(30_000)).toBe("linearizable");
   });
 
-  it("judges a counter by its sums", () => {
+  it("checks a counter by its sums", () => {
     const add = (delta: number, sum: string, at: Entry["at"]): Entry => ({
       action: { f: "increment", delta },
       at,
@@ -269,7 +269,7 @@ describe("the checks of a whole history", () => {
   const counter = [{ name: "strict", kind: "counter", insync: false }] as const;
   const tagged = [{ name: "strict", kind: "tagged", insync: true }] as const;
 
-  it("finds a value that nobody wrote", () => {
+  it("detects a value that was never written", () => {
     const history = historyOf([set("a", [0, 1], 1), get("ghost", [2, 3], 2)]);
     expect(() => checkHistory(history, strict, facts)).toThrow(/phantom/);
   });

@@ -103,7 +103,7 @@ describe("a history file", () => {
     expect(gone.size).toBe(1);
   });
 
-  it("calls a condition that was not met a failure, as other checkers do", () => {
+  it("records a failed condition as a failure, as other checkers do", () => {
     const [, end] = linesOf(
       historyText(
         historyOf([{ action: { f: "add", value: "b" }, at: [4, 5], answer: { stored: false } }]),

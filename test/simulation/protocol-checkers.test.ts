@@ -80,12 +80,12 @@ describe("order", () => {
     ["DEL k,SET k a,GET k", [0, "OK", null], "order/delete-repeated"],
     ["GET k,SET k a", ["a", "OK"], "order/later-write-seen"],
     ["INCR n,INCR n", [1, 3], "order/wrong-result"],
-  ])("judges %s with the replies %j", (commands, replies, expected) => {
+  ])("checks %s with the replies %j", (commands, replies, expected) => {
     const calls = commands.split(",").map((text, at) => call(text, replies[at] ?? null));
     expect(checksOf(checkSequence(calls.map((one) => ({ ...one, call: one }))))).toBe(expected);
   });
 
-  it("rejects a pipeline whose reads go back", () => {
+  it("rejects a pipeline with non-monotonic reads", () => {
     const check = (...replies: Reply[]) =>
       checksOf(checkMonotonicReads(replies.map((reply) => call("GET k", reply))));
     expect(check(null, "9*20000", rejected, "10")).toBe("");
@@ -145,7 +145,7 @@ describe("loss", () => {
     [null, "erased", crash, "loss/durable"],
     [null, "on disk", crash, ""],
     [null, "on disk", {}, "loss/durable"],
-  ])("judges the reply %j for an item that is %s, after %j", (reply, state, fault, expected) => {
+  ])("checks the reply %j for an item that is %s, after %j", (reply, state, fault, expected) => {
     const items = [{ write: call("SET k a", "OK"), read: call("GET k", reply) }];
     const storage = { isDurable: state !== "volatile", isOnDisk: () => state === "on disk" };
     expect(checksOf(checkSurvival(items, storage, fault))).toBe(expected);

@@ -83,7 +83,7 @@ describe("the page of a run", () => {
     expect(runPage(runOf())).not.toContain('id="illegal"');
   });
 
-  it("says what was wrong, and how long shards were not served", () => {
+  it("reports the violation and how long shards were unavailable", () => {
     const page = runPage(runOf([illegal]));
     expect(page).toContain("Failed by linearizability");
     expect(page).toContain("stuck at #3 #2");

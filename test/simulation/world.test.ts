@@ -43,7 +43,7 @@ function quietNetwork(scheduler: Scheduler) {
 const message = (text: string): PeerMessage => ({ kind: "raft", payload: utf8(text) });
 
 describe("scheduler", () => {
-  it("fails on events that never let time pass", () => {
+  it("detects a livelock", () => {
     const scheduler = new Scheduler();
     const reschedule = (): void => void scheduler.after(0, reschedule);
     reschedule();

@@ -46,7 +46,7 @@ it("stores what each stream has sent, although its frame takes many turns", asyn
   }
 });
 
-it("keeps values of every size apart that several clients write and read at once", async () => {
+it("isolates values of every size that several clients write and read concurrently", async () => {
   const sizes = [1, 100, 5000, 20_000, 70_000, 300_000, 900_000];
   const work = async (id: number): Promise<void> => {
     await using client = await connect({ endpoints: [node.address], timeoutMs: 60_000 });

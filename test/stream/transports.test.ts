@@ -101,7 +101,7 @@ it("falls back to gRPC behind a proxy that speaks HTTP/2 itself", async () => {
   expect(await send(await addressOf(proxy))).toEqual([7]);
 });
 
-it("knows that nothing was sent to an address where nobody listens", async () => {
+it("reports a request as unsent if the connection is refused", async () => {
   const server = createServer();
   const address = await addressOf(server);
   await once(server.close(), "close");

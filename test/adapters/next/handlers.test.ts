@@ -78,7 +78,7 @@ describe("the page and data cache handler", () => {
     expect(await two().get("/gone", asPage)).toMatchObject({ value: null });
   });
 
-  it("keeps the pages of builds apart, and shares their data", async () => {
+  it("isolates pages by build, but shares data across builds", async () => {
     const { cache, one } = instances();
     await one().set("/", page("old"));
     await one().set("hash", data("posts"), { tags: ["posts"] });

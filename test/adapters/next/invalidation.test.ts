@@ -376,7 +376,7 @@ describe("a page from the build", () => {
     expect(await stateOf(instance(), "/post")).toBe("miss");
   });
 
-  it("does not return when its replacement is gone", async () => {
+  it("is not served again after its replacement is removed", async () => {
     const { cache, instance } = start();
     await (await instance().visit("/post")).store("new", ["other"]);
     expect((await instance().visit("/post")).body).toBe("new");
@@ -391,7 +391,7 @@ describe("a page from the build", () => {
     });
     afterAll(() => pair[Symbol.asyncDispose]());
 
-    it("is served in both, and does not return when the adapter's records expire", async () => {
+    it("is served in both, and stays invalidated when the adapter's records expire", async () => {
       const { instance } = start();
       const [eu, us] = [instance(pair.eu), instance(pair.us)];
       for (const one of [eu, us, eu]) {
@@ -422,7 +422,7 @@ describe("a page from the build", () => {
     });
   });
 
-  it("does not return when a new instance replaces the lost stamp", async () => {
+  it("stays invalidated when a new instance replaces the lost stamp", async () => {
     const { cache, instance } = start();
     const running = instance();
     expect(await stateOf(running, "/post")).toBe("fresh");

@@ -158,7 +158,7 @@ describe.skipIf(isMissing)("a connection", () => {
     }
   });
 
-  it("of Prisma's pool caches a computed field by its needs", async () => {
+  it("of Prisma's pool caches a computed field by its dependencies", async () => {
     const db = newPrisma(scene.postgres.url).$extends(
       prisma.holdfastCache(scene.cache, scene.options),
     );
@@ -192,7 +192,7 @@ describe.skipIf(isMissing)("a connection", () => {
   });
 });
 
-it("the walker of Prisma bypasses unknown arguments at any depth", () => {
+it("the Prisma query walker bypasses the cache for unknown arguments at any depth", () => {
   const scalar = (name: string) => ({ name, kind: "scalar", type: "Int" });
   const fields = [scalar("a"), scalar("b"), { name: "peers", kind: "object", type: "User" }];
   const tables = new PrismaTables({ models: { User: { fields } } }, "public", "");

@@ -30,7 +30,7 @@ it.each([
   expect(classify(text).write).toMatchObject({ tables });
 });
 
-it("does not take the end of a block for a commit", () => {
+it("does not mistake the END of a block for a commit", () => {
   const texts = ["COMMIT", "select 1; end;", "do $$ begin null; end $$", "commit and chain"];
   expect(texts.map(endsWithCommit)).toEqual([true, true, false, false]);
 });

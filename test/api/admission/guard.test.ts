@@ -52,7 +52,7 @@ const codeOf = (work: () => unknown): string => {
   }
 };
 
-describe("a guard that demands credentials", () => {
+describe("a guard that requires credentials", () => {
   it("accepts a valid token and applies the user's roles", () => {
     const guard = guardOf();
     const caller = guard.authenticate(from({ token: tokenOf("a") }));

@@ -90,7 +90,7 @@ describe("data", () => {
     expect(missing).toMatchObject({ status: "MISS" });
   });
 
-  it("answers a batch item by item, in order, with errors among them", async () => {
+  it("returns per-item results and errors for a batch, in order", async () => {
     const items = [
       { set: { ...key("b1"), value: Buffer.from("x") } },
       { get: { namespace: "nowhere", key: Buffer.from("k") } },
@@ -254,7 +254,7 @@ describe("refusals", () => {
     },
   );
 
-  it("refuses a value above the limit, and takes one at it", async () => {
+  it("rejects a value above the size limit, and accepts one at the limit", async () => {
     const large = Buffer.alloc(8 * 1024 * 1024 + 1);
     const { error } = await node.refused("CacheService.Set", { ...key("big"), value: large });
     expect(error.code).toBe("ITEM_TOO_LARGE");

@@ -52,7 +52,7 @@ it("returns negative entries and stale values on request", async () => {
   expect(await fill("s", again, { failed: true })).toMatchObject({ status: "ENDED" });
 });
 
-it("takes loads and fills in batches", async () => {
+it("accepts loads and fills in batches", async () => {
   const load = { ...item("b"), lease: "IF_MISS" };
   const { results } = await node.call("CacheService.Batch", { items: [{ get: load }] });
   const [{ get: missed }] = results as [{ get: Message }];
@@ -74,7 +74,7 @@ function session(): { call: ClientDuplexStream<Message, Message>; results: Map<u
   return { call, results: byTag };
 }
 
-it("passes the lease of a client that is gone, or no longer waits, to the next", async () => {
+it("reassigns the lease of a client that disconnects or cancels", async () => {
   const [dying, waiting] = [session(), session()];
   dying.call.write({ operations: [{ tag: 1, get: { ...item("d"), ...wanted } }] });
   await eventually(() => expect(dying.results.get(1)).toMatchObject({ get: { status: "MISS" } }));
@@ -90,7 +90,7 @@ it("passes the lease of a client that is gone, or no longer waits, to the next",
   waiting.call.end();
 });
 
-it("passes the lease of a unary caller that no longer waits to the next", async () => {
+it("reassigns the lease of a unary caller that cancels", async () => {
   const first = await get("u");
   const client = new Client(node.address, credentials.createInsecure());
   const { path, requestSerialize, responseDeserialize } = cacheServiceDefinition.get;

@@ -61,7 +61,7 @@ function newRouter(): Router {
 
 const stateOf = (router: Router): string | undefined => router.map.nodes.get("n3" as never)?.state;
 
-describe("a client that goes from one node's stream to another's", () => {
+describe("a client that switches to another node's stream", () => {
   it("learns of entries removed and re-added while the second node lagged", () => {
     const cluster = new Cluster();
     const router = newRouter();

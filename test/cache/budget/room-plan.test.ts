@@ -27,7 +27,7 @@ function plan(replicas: PlannedReplica[], claims: Partial<Claimant>[] = []) {
   return planRoom({ capacity, bytesHere, replicas, claimants });
 }
 
-it("makes room for a joining replica, and lets it be filled only then", () => {
+it("frees memory for a joining replica before it starts to sync", () => {
   const joining = replica(1, 400_000, { bytesHere: 0, isComplete: false });
   const before = plan([replica(0, 900_000), joining]);
   expect(before.paused).toEqual([1]);
@@ -58,7 +58,7 @@ it("evicts nothing for a read replica, and sheds it only where it takes the othe
   expect(plan([follower(1_020_000)]).shed).toEqual([]);
 });
 
-it("does not take a mostly empty node for full when all its primaries fall silent", () => {
+it("does not treat a mostly empty node as full when its primaries stop responding", () => {
   const replicas = [0, 1, 2, 3].map((at) => replica(at, 80_000));
   const silent = plan(replicas).shares.map(({ room }) => ({ held: room, isSilent: true }));
   expect(plan(replicas, silent).isFull).toBe(false);
@@ -92,7 +92,7 @@ it("never lets the grants that may be in force exceed the memory", () => {
   fc.assert(property, { seed: 65, numRuns: 300 });
 });
 
-it("grants room again only when a report confirms the lower limit", () => {
+it("regrants memory only after a report confirms the lower limit", () => {
   const last = new Map<string, Grant>();
   const self = { node: nodeId("self"), incarnation: incarnation(1) };
   const grants = new RoomGrants(self, (to, grant) => last.set(to, grant));

@@ -155,16 +155,19 @@ describe("the node-wide eviction order", () => {
     expect(world.held().items).toBe(400);
   });
 
-  it.each([1, 17, 43])("does the same when %i bytes of the budget stay unused", (unused) => {
-    const probe = new World(1, {});
-    probe.set(0, "k1000", 10);
-    const world = new World(1, { maxBytes: 400 * probe.held().bytes + unused, eviction: "lru" });
-    world.become(0, "backup");
-    for (const key of keys("c", 400, 1000)) world.copy(0, key, 10);
-    world.become(0, "primary");
-    for (const key of keys("n", 390, 1000)) world.set(0, key, 10);
-    expect(world.evicted).toEqual(keys("c", 390, 1000));
-  });
+  it.each([1, 17, 43])(
+    "evicts no new item after a promotion when %i bytes of the budget are unused",
+    (unused) => {
+      const probe = new World(1, {});
+      probe.set(0, "k1000", 10);
+      const world = new World(1, { maxBytes: 400 * probe.held().bytes + unused, eviction: "lru" });
+      world.become(0, "backup");
+      for (const key of keys("c", 400, 1000)) world.copy(0, key, 10);
+      world.become(0, "primary");
+      for (const key of keys("n", 390, 1000)) world.set(0, key, 10);
+      expect(world.evicted).toEqual(keys("c", 390, 1000));
+    },
+  );
 
   it("evicts nothing while one shard has nearly all of the budget", () => {
     const world = new World(64, { maxBytes: 128 * mib, eviction: "lru" });

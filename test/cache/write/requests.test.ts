@@ -160,7 +160,7 @@ describe("the write concern", () => {
     expect(isInsync(lone, touchRequest("a"))).toBe(false);
   });
 
-  it("of deletes and invalidations is always in-sync, whether they find something or not", () => {
+  it("of deletes and invalidations is always in-sync, whether or not they match an item", () => {
     const lone = shard();
     expect(isInsync(lone, deleteRequest("a"))).toBe(true);
     expect(isInsync(lone, invalidateRequest(["t"]))).toBe(true);

@@ -104,7 +104,7 @@ describe("Failover", () => {
     expect(machine.rows("failover").map((row) => row.shards)).toEqual([[0, 1, 2]]);
   });
 
-  it("keeps other in-sync members and those that join", () => {
+  it("keeps other in-sync members and joining replicas", () => {
     const machine = threeNodes().serve(0, "n1", "n2", "n3");
     machine.register("n4");
     const join = [machine.member("n4")];

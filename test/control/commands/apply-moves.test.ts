@@ -265,7 +265,7 @@ describe("a drain", () => {
 });
 
 describe("a rebalance", () => {
-  it("is one operation for all its moves, ends with the last, and there is one at a time", () => {
+  it("groups its moves in one operation, which is exclusive and ends with the last move", () => {
     const machine = servingCluster();
     const items = [
       { shard: 0 as never, from: machine.member("n2"), to: machine.member("n4") },

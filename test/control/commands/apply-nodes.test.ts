@@ -202,7 +202,7 @@ describe("Unfence", () => {
 });
 
 describe("SetNodeState", () => {
-  it("drains and undrains, with a row each", () => {
+  it("drains and undrains, with a history row for each", () => {
     const machine = threeNodes();
     machine.must(machine.setState("n1", "DRAINING"));
     machine.must(machine.setState("n1", "ACTIVE"));

@@ -4,7 +4,7 @@ import { messageAt } from "../../../src/compat/released-messages.js";
 import { threeNodes } from "../machine.js";
 
 it.each(["pages", 'a" does not exist', "$& (x)\n{}"])(
-  "words an error about %j as the releases do until cluster version 4",
+  "keeps the released wording of an error about %j until cluster version 4",
   (name) => {
     const machine = threeNodes(4);
     const messageNow = () => {

@@ -20,7 +20,7 @@ it("applies a duplicate request once and returns its first result", () => {
   expect(generation(machine)).toBe(2);
 });
 
-it("remembers a refusal as well", () => {
+it("also stores the result of a rejected request", () => {
   const machine = threeNodes();
   const refused = machine.apply({ kind: "flush-namespace", name: "x" }, { requestId: "r" });
   machine.must(create("x"));
@@ -30,7 +30,7 @@ it("remembers a refusal as well", () => {
   expect(machine.state.namespaces.get("x")?.generation).toBe(1);
 });
 
-it("applies a request without an id every time and remembers nothing", () => {
+it("applies a request without an id every time and stores no result", () => {
   const machine = threeNodes();
   machine.must(flush);
   machine.must(flush);
@@ -82,7 +82,7 @@ it("reapplies no old request after a pre-recovery row is evicted", () => {
   expect(machine.apply(flush, { requestId: "new", basisIndex: requestFloor }).ok).toBe(true);
 });
 
-it("refuses an empty id, and a basis that its sender cannot have seen", () => {
+it("rejects an empty id and a basis index from the future", () => {
   const machine = threeNodes();
   expect(machine.apply(flush, { requestId: "" })).toMatchObject({ code: "INVALID_ARGUMENT" });
   const basisIndex = machine.index + 1;

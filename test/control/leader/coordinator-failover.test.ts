@@ -36,7 +36,7 @@ describe("a node that dies", () => {
     expect(world.state.nodes.get(dead.node)?.state).toBe("FENCED");
   });
 
-  it("is not suspected before it was silent for a lease", () => {
+  it("is not suspected until it has missed heartbeats for a full lease", () => {
     const world = stableCluster();
     world.node("n1").speaks = false;
     const last =
@@ -288,7 +288,7 @@ describe("a slow leader", () => {
     expect(world.commands("failover")).toHaveLength(1);
   });
 
-  it("does not fence anybody while its rounds fail ⚑", () => {
+  it("fences no node while its heartbeat rounds fail ⚑", () => {
     const world = stableCluster();
     world.holdReads = true;
     for (const node of world.nodes.values()) node.speaks = false;

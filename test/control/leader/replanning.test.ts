@@ -122,7 +122,7 @@ function actionsOf(seed: number, plansAlways: boolean): readonly string[] {
   return [...sent, ...proposed].sort((a, b) => a.at - b.at).map(({ at, deed }) => `${at} ${deed}`);
 }
 
-it.each(seeds)("does the same as a leader that always plans (seed %d)", (seed) => {
+it.each(seeds)("behaves like a leader that replans on every tick (seed %d)", (seed) => {
   const [always, lazy] = [actionsOf(seed, true), actionsOf(seed, false)];
   const differs = always.findIndex((action, at) => action !== lazy[at]);
   expect(lazy[differs], `deed ${differs} of ${always.length}`).toBe(always[differs]);

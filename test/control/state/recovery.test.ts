@@ -6,7 +6,7 @@ import type { ClusterId } from "../../../src/model/ids.js";
 import { ordinalLimit } from "../../../src/model/sequence.js";
 import type { Shard } from "../../../src/model/shard-map.js";
 
-it("begins its shards above all epochs that the lost voters may have known", () => {
+it("starts its shards above any epoch that the lost voters may have committed", () => {
   const shards = [0, 7, ordinalLimit - 3].map((ordinal) => ({ ordinal }) as Shard);
   const next = { clusterId: "next" as ClusterId, index: 2 ** 33, at: 0 };
   const state = recoveredState({ ...initialControlState, shards }, next);

@@ -30,14 +30,17 @@ it.each([
   ["the server is stopped", "57P01", true],
   ["the connection breaks", "ECONNRESET", true],
   ["a socket error looks like a SQLSTATE", "EPIPE", true],
-])("knows whether a write may have happened when %s at its commit", async (_what, code, isOpen) => {
-  const source = sourceOf({
-    rows: async () => [],
-    transaction: async (_work: unknown, errorOf: (error: unknown) => unknown) => {
-      throw errorOf(Object.assign(new Error("no commit"), { code }));
-    },
-  });
-  const writing = source.write("7", undefined, new AbortController().signal);
-  const error: unknown = await writing.catch((reason: unknown) => reason);
-  expect(error instanceof UnknownOutcome).toBe(isOpen);
-});
+])(
+  "determines whether a write may have happened when %s at its commit",
+  async (_what, code, isOpen) => {
+    const source = sourceOf({
+      rows: async () => [],
+      transaction: async (_work: unknown, errorOf: (error: unknown) => unknown) => {
+        throw errorOf(Object.assign(new Error("no commit"), { code }));
+      },
+    });
+    const writing = source.write("7", undefined, new AbortController().signal);
+    const error: unknown = await writing.catch((reason: unknown) => reason);
+    expect(error instanceof UnknownOutcome).toBe(isOpen);
+  },
+);

@@ -21,7 +21,7 @@ afterEach(async () => {
 });
 
 describe("a query", () => {
-  it("is answered by any node, with the first hung and the second dead", async () => {
+  it("is served by any node, with the first hung and the second dead", async () => {
     cluster.node("n1").hung = true;
     await cluster.node("n2").stop();
     cluster.leader = undefined;

@@ -7,7 +7,7 @@ const unreachableMs = { least: 100, most: 1100 };
 const healthWith = (random: () => number) =>
   new NodeHealth({ silentMs: 500, unreachableMs, random });
 
-it("avoids a silent node for a while, but not one that answered meanwhile", () => {
+it("temporarily avoids an unresponsive node, unless it has responded since", () => {
   const health = healthWith(() => 0);
   const suspects: string[] = [];
   health.onSuspect = (address) => void suspects.push(address);

@@ -94,7 +94,7 @@ it("fails over to the next node, and to the origin when all are down", async () 
   await expect(lost.getOrLoad("b", () => "x", { strict: true })).rejects.toThrow(gone);
 });
 
-it("gives nobody the value of a load that began before an invalidation", async () => {
+it("never returns the value of a load that began before an invalidation", async () => {
   const items = localClient().namespace("default", { codec: text });
   let finish: ((value: string) => void) | undefined;
   const slow = () =>

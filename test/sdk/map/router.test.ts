@@ -61,12 +61,12 @@ function routerWith(version = 10): { router: Router; health: NodeHealth } {
 }
 
 describe("routing", () => {
-  it("asks an endpoint while it knows no map", () => {
+  it("routes to an endpoint until it has a shard map", () => {
     const router = new Router(["seed:1"], new NodeHealth(), { region: "", zone: "" });
     expect(router.route(low, [], 0)).toMatchObject({ address: "seed:1", epoch: 0, settled: false });
   });
 
-  it("goes to the primary of the slot's shard, with its epoch", () => {
+  it("routes to the primary of the slot's shard, with its epoch", () => {
     const { router } = routerWith();
     expect(router.route(low, [], 0)).toMatchObject({ address: "n1:1", epoch: 5, settled: true });
     expect(router.route(high, [], 0)).toMatchObject({ address: "n2:1", epoch: 6, settled: true });
@@ -84,7 +84,7 @@ describe("routing", () => {
     expect(router.route(low, failed, 0).address).toBe("n1:1");
   });
 
-  it("goes straight to a new primary, whatever failed under the old one", () => {
+  it("routes directly to a new primary, despite failures under the old one", () => {
     const { router } = routerWith();
     router.learnShard(shard(0, "n3", 20), 0);
     const failed = [{ address: "n3:1", epoch: epoch(5) }];
@@ -100,7 +100,7 @@ describe("routing", () => {
     expect(router.route(low, [], 1).settled).toBe(true);
   });
 
-  it("avoids a silent primary until it answers or the suspicion is over", () => {
+  it("avoids an unresponsive primary until it responds or the suspicion expires", () => {
     const { router, health } = routerWith();
     health.silent("n1:1", 0, 100);
     expect(router.route(low, [], 200).address).toBe("n3:1");
@@ -111,7 +111,7 @@ describe("routing", () => {
     expect(router.route(low, [], 1600).address).toBe("n1:1");
   });
 
-  it("does not suspect a node that answered anything since the attempt began", () => {
+  it("does not suspect a node that has responded since the attempt began", () => {
     const { router, health } = routerWith();
     health.answered("n1:1", 150);
     health.silent("n1:1", 100, 700);

@@ -44,7 +44,7 @@ it("drops a key whose receipt part is not the first for its shard", () => {
   expect(reader.find("b", {})).toBeUndefined();
 });
 
-it("gives each reader a value of its own, unless the application has asked for a near cache", () => {
+it("returns a separate value to each reader, unless a near cache was requested", () => {
   const near = subscribedCache();
   const table = near.table.namespace("users");
   const seen: Record<string, unknown> = {};

@@ -114,7 +114,7 @@ it("has one span for a list of keys, and for an invalidation", async () => {
   expect(traces.filter((trace) => trace === traceOf(invalidation))).toHaveLength(1);
 });
 
-it("puts the queries of a loader below the span of the load", async () => {
+it("nests a loader's queries under the load's span", async () => {
   const users = cache.namespace("default", { codec: text });
   const tracer = api.trace.getTracer("database");
   const load = async () => {

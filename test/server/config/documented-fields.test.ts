@@ -136,7 +136,7 @@ function inFile(flags: Flags): Flags {
   return { config };
 }
 
-it.each(["flags", "a file"])("a node takes every setting from %s", async (form) => {
+it.each(["flags", "a file"])("a node accepts every setting from %s", async (form) => {
   await using ports = await PortBlock.reserve(2);
   const data = mkdtempSync(join(folder, "nodes-"));
   await outputOf(start("cert", "init", "--dir", data));
@@ -209,13 +209,13 @@ describe("with a local cluster", () => {
     await ports[Symbol.asyncDispose]();
   });
 
-  it("holdfast dev has taken every flag, and its nodes print nothing", async () => {
+  it("holdfast dev accepts every flag, and its nodes print nothing", async () => {
     await expectAllFlags(["dev"], flags, linkedFlags);
     for (const id of ["n1", "n2"])
       expect(readFileSync(join(data, id, "node.out"), "utf8")).toBe("");
   });
 
-  it("a purge worker takes every field", async () => {
+  it("a purge worker accepts every field", async () => {
     // The HTTP server of Node.js rejects the methods that Varnish takes.
     const success = 'HTTP/1.1 200 OK\r\nConnection: close\r\n\r\n{"success":true}';
     const front = createServer((socket) => {
@@ -244,7 +244,7 @@ describe("with a local cluster", () => {
   });
 
   const lacksServers = postgresPrograms() === undefined || redisVersion() === undefined;
-  it.skipIf(lacksServers)("an origin worker takes every field", async () => {
+  it.skipIf(lacksServers)("an origin worker accepts every field", async () => {
     await using postgres = await OwnPostgres.start();
     await postgres.sql("CREATE TABLE users (id int PRIMARY KEY, name text)");
     await postgres.sql("CREATE PUBLICATION cached FOR ALL TABLES");

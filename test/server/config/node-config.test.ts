@@ -62,7 +62,7 @@ it("fills in defaults", () => {
   });
 });
 
-it("reads a file from any folder, and lets flags win over it", () => {
+it("reads a file from any folder, and lets flags override it", () => {
   const voters = [{ id: "n1", storeId: store, address: "127.0.0.1:9401" }];
   const content = { id: "n1", data: "d", memory: 33_554_432, voters, peers: { n2: "127.0.0.1:9" } };
   const config = read(`${file({ ...content, leaseMs: 500 })} --memory 64mb --zone=a`);

@@ -33,7 +33,7 @@ it("needs no more than the cache, the database and the tables", () => {
   });
 });
 
-it("takes an address for probes and metrics", () => {
+it("accepts an address for probes and metrics", () => {
   const environment = { DATABASE_URL: "postgres://db/app" };
   expect(read(`${whole}http: 127.0.0.1:7601`, environment).http).toBe("127.0.0.1:7601");
   expect(() => read(`${whole}http: local`, environment)).toThrow(/origin.yaml: http is "local"/);

@@ -19,7 +19,7 @@ function problemsOf(...nodes: ((second: number, meter: DelayMeter) => number)[])
 const punctual = (): number => 2;
 const slow = (): number => 80;
 
-it("names a node that stays slower than its peers, but not one pause or a busy machine", () => {
+it("reports a node that stays slower than its peers, but not one pause or a busy machine", () => {
   expect(problemsOf(punctual, slow, punctual)).toEqual([
     "n2 is slow: its event loop lags 80 ms, its peers' 2 ms",
   ]);
@@ -27,7 +27,7 @@ it("names a node that stays slower than its peers, but not one pause or a busy m
   expect(problemsOf(slow, slow, slow)).toEqual([]);
 });
 
-it("names a lasting queue, but not a burst", () => {
+it("reports sustained queueing, but not a burst", () => {
   const queuesFrom = (first: number) => (second: number, meter: DelayMeter) => {
     if (second >= first) meter.queued(1500);
     return 0;

@@ -135,7 +135,7 @@ it("does not wait to split a shard whose replica fits nowhere", () => {
   expect([hasProposedMoves(), world.state.shards.length]).toEqual([true, 61]);
 });
 
-it("gives nothing to a node that does not stay up", () => {
+it("assigns no shards to a flapping node", () => {
   const world = cluster();
   world.start("n4");
   world.run(3000);
@@ -144,7 +144,7 @@ it("gives nothing to a node that does not stay up", () => {
   expect(world.proposed.filter(({ command }) => command.kind === "begin-moves")).toEqual([]);
 });
 
-it("gives nothing while auto_balance is off, and the share once it is on", () => {
+it("assigns shards to a new node only once auto_balance is on", () => {
   const world = cluster();
   setBalance(world, false);
   world.start("n4");
