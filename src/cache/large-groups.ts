@@ -104,7 +104,8 @@ export function deferGroup(state: ShardState, namespace: Namespace, group: Group
   let sets = 0;
   for (const change of changes) {
     const isSet = change.kind === "set";
-    // Pages must know their item, and the reservation for a record's only item cannot be detached.
+    // Pages need their owning item, and the reservation for a record's only item cannot be
+    // detached.
     const hash = add(change.key, isSet && (sets++ === 0 || change.pages !== undefined));
     isTagged ||= isSet && change.tags.length > 0;
     if (change.kind === "delete") state.keyStamps.raise(hash, sequence);

@@ -275,7 +275,7 @@ export class NamespaceTable {
     return this.#environment.memory.budgets;
   }
 
-  /** Adds an unused namespace's share to the common budget, or removes it with `sign` −1. */
+  /** Adds an unused namespace's share to the shared budget, or removes it with `sign` −1. */
   #countIdle(id: NamespaceId, sign: 1 | -1): void {
     const idle = this.#leads ? this.#idle.get(id) : undefined;
     if (idle === undefined) return;

@@ -67,7 +67,7 @@ export class Namespace {
   owner = 0;
   /** The owner id of its items' pages. */
   pageOwner = 0;
-  /** Whether the shard must check this namespace for exceeding its share. */
+  /** Whether the shard must check if this namespace exceeds its share. */
   mayBeOverBudget = false;
   /** The replica that it belongs to. */
   readonly host: Host;
@@ -412,12 +412,11 @@ export class Namespace {
     return this.evicts && (bytes > 0 || items > 0);
   }
 
-  /** Records how long a load took. */
   recordLoad(ms: number): void {
     this.loadMs = this.loadMs === 0 ? ms : this.loadMs + (ms - this.loadMs) / 8;
   }
 
-  /** Continues the counters of a state that this one replaces. */
+  /** Inherits the counters of the state that this one replaces. */
   inheritCounters(from: Namespace | undefined): void {
     Object.assign(this.counts, from?.counts);
   }

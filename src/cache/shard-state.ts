@@ -215,7 +215,7 @@ export class ShardState {
   isLive(namespace: Namespace, item: Handle, now: ShardTime): boolean {
     const { through } = this.expirations;
     const expiresAt = this.items.expiresAt(item);
-    // A new primary's time may be behind a record's, but its responses must not be.
+    // A new primary's clock may be behind the last TIME record, which must still apply to reads.
     const expired = expiresAt !== 0 && expiresAt <= (now > through ? now : through);
     if (expired) return false;
     const isRetained =
@@ -566,7 +566,7 @@ export class ShardState {
     this.waitingItems = undefined;
   }
 
-  /** A step of a walk over all items; see {@link HashIndex.range}. */
+  /** A step of a scan over all items; see {@link HashIndex.range}. */
   range(from: number, out: Handle[], max?: number): number {
     // ⚑ walk-stores-deferred
     this.deferred?.finish();

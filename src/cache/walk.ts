@@ -30,7 +30,7 @@ const itemsPerCheck = 64;
 
 const everything: HeldRange = { to: walkEnd, isHeld: () => false };
 
-/** The most dead items that one chunk skips, since each must be checked. */
+/** The maximum number of dead items that one chunk skips, since each must be checked. */
 const deadMax = 1024;
 
 /** Encodes items into a run directly from their storage. */
@@ -71,7 +71,7 @@ class RunWriter {
 /**
  * The live items from hash `from` on, until about `maxBytes` are reached. Covers at least one hash,
  * unless none is left, and never splits one. Includes expired items until a TIME record removes
- * them. If many items are dead, a chunk may be empty although the walk continues.
+ * them. If many items are dead, a chunk may be empty although the scan continues.
  * @param withDead whether to include invalidated and expired items that are not yet freed
  */
 export function walkFrom(

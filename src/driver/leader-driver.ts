@@ -113,7 +113,7 @@ export class LeaderDriver {
     if (message.gaveUpThrough > 0) return undefined;
     const { raft, machine } = this.#options;
     const node = machine.state.nodes.get(from);
-    // The voting store may be a different one, which belonged to an earlier process.
+    // The voter's store id may belong to an earlier process of this node.
     if (node?.incarnation !== message.incarnation) return undefined;
     return raft.readIndexFor({ id: from, storeId: node.storeId }, message.raftTerm);
   }

@@ -37,7 +37,7 @@ export class Restart {
   readonly #ports: RestartPorts;
   readonly #onDamage: () => void;
   #previous: ReturnType<typeof checkpointSummary.decode> | undefined;
-  /** The shards whose replicas are being read, and when the last part came. */
+  /** The shards being restored, and when the last part arrived. */
   #reading: { readonly shards: ShardTable; lastContactAt: Instant } | undefined;
 
   /** @param onDamage the checkpoint is unreadable: the process must register without it */

@@ -232,7 +232,7 @@ export const limits = {
   /** Namespaces in one sample of a node's items, and the largest items listed for each. */
   sampledNamespacesMax: 64,
   largestItemsMax: 10,
-  /** The most events that a rate limit admits within its period. */
+  /** The maximum number of events that a rate limit admits within its period. */
   limitMax: 1_000_000_000,
   /** Callers that wait for one lock. Each change of the lock rewrites their names. */
   lockWaitersMax: 1000,

@@ -11,7 +11,7 @@ import { formatDuration } from "./quantity.js";
  */
 export const linkStateSince = 5;
 
-/** The most links in each direction. */
+/** The maximum number of links in each direction. */
 export const linksMax = 64;
 
 /** The only tag of a link log entry that stands for unknown invalidations. No item has it. */

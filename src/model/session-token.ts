@@ -10,7 +10,9 @@ import { slotCount } from "./slot.js";
 type Seen = {
   readonly lo: number;
   readonly hi: number;
-  /** Ascending: the last of each epoch that is not known to be in the current one's history. */
+  /**
+   * In ascending order, the last sequence of each epoch not yet known to be in the current history.
+   */
   readonly sequences: readonly Sequence[];
 };
 
@@ -62,7 +64,7 @@ export class SessionToken {
     this.#change(slots, (sequences) => (sequences.length > 1 ? sequences.slice(-1) : nothing));
   }
 
-  /** A read of the slot found everything up to a sequence in the shard's history. */
+  /** Records that a read of the slot confirmed the shard's history up to a sequence. */
   confirm(keySlot: Slot, upTo: Sequence): void {
     this.#seen = joined(
       this.#seen.map((seen) => {

@@ -54,7 +54,7 @@ const slotRange: Shape<SlotRange> = slotFields;
 
 /** How a shard's current epoch began: the previous primary released the shard or was fenced. */
 export type Takeover = "clean" | "fenced";
-/** Whether the current epoch's primary started with its replica's data or with nothing. */
+/** Whether the current epoch's primary started with its replica's data or empty. */
 export type Beginning = "kept" | "cold";
 
 /** undefined instead of an empty list, so that equal records are equal values. */
@@ -119,7 +119,7 @@ export type RecoveryMember = ValueOf<typeof recoveryMember>;
 /** Describes the data that a node's journal holds for a closed shard. */
 const offer = struct({
   by: member,
-  /** 0 means nothing. */
+  /** 0 if the journal is empty. */
   last: counter<Sequence>(),
   /** Whether it has all slots and namespaces. */
   isWhole: flag,

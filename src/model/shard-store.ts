@@ -219,14 +219,14 @@ export type RetainedItem = {
 /** The items at the first `taken` of some hashes. Two keys rarely share one. */
 export type PickedItems = { readonly items: ItemRun; readonly taken: number };
 
-/** A part of a walk over all items, in the order of their hashes. */
+/** A part of a scan over all items, in the order of their hashes. */
 export type WalkChunk = {
   readonly items: ItemRun;
   /** Hashes of the items that another replica has. */
   readonly skipped: readonly number[];
   /** The chunk has every item with a hash below this one, from where it began. */
   readonly to: number;
-  /** Whether the walk has reached {@link walkEnd}. */
+  /** Whether the scan has reached {@link walkEnd}. */
   readonly done: boolean;
 };
 
@@ -348,7 +348,7 @@ export type ShardStore = {
 
   /**
    * Applies a record, with the same result on every replica. This includes a replica that is being
-   * filled by a walk and so far holds only a part of the items. `now` is the shard time, only for
+   * filled by a scan and so far holds only a part of the items. `now` is the shard time, only for
    * `writtenAt` of a set.
    * @throws {Error} when memory runs out; then nothing has changed
    */
@@ -377,7 +377,7 @@ export type ShardStore = {
   /** Whether the namespace's origin rejects batches from before this shard's last data loss. */
   isFenced(namespace: NamespaceId): boolean;
 
-  /** The hash of a key in the walk order: a pure function of namespace and key. */
+  /** The hash of a key in the scan order: a pure function of namespace and key. */
   hashOf(name: KeyName): number;
   /**
    * The hashes of about `max` items that would be evicted last, hottest first, since another
@@ -416,7 +416,7 @@ export type ShardStore = {
   /** The current item under each name, or undefined. */
   copyOf(name: KeyName): ItemCopy | undefined;
   /**
-   * Writes the items of a walk and keeps their versions, stamps and expiries. If there is no room,
+   * Writes the items of a scan and keeps their versions, stamps and expiries. If there is no room,
    * later ones are evicted first. @throws {Error} when memory runs out
    */
   seed(items: ItemRun): void;
@@ -459,7 +459,7 @@ export type ShardStore = {
   /** A hash of live items and tables, equal on equal replicas (I21). Takes O(items) time. */
   digest(now: ShardTime): number;
 
-  /** See {@link CacheEngine.hasDeferred}. A walk would store all of them without yielding. */
+  /** See {@link CacheEngine.hasDeferred}. A scan would store all of them without yielding. */
   readonly hasDeferred: boolean;
 
   /** @param isExact whether deferred items count, which stores them first */
@@ -544,7 +544,7 @@ export type CacheEngine = {
   }[];
   /** The total memory of all local items, in bytes. */
   bytesUsed(): number;
-  /** Bytes that the process holds for items, free room included. */
+  /** Bytes that the process holds for items, free space included. */
   bytesHeld(): number;
   /** Segments of the index that shards own, for checkers. */
   segmentsHeld(): number;
@@ -555,8 +555,8 @@ export type CacheEngine = {
   /**
    * Applies a change to the node's set of primaries. If shared budgets are then exceeded, eviction
    * is deferred until {@link endOverdrafts}. Returns whether that call is needed.
-   * @param areCopiesAwaited whether more replicas, and their room, are about to be read from the
-   * disk
+   * @param areCopiesAwaited whether more replicas, and their budget shares, are about to be read
+   * from the disk
    */
   reassign(change: () => void, areCopiesAwaited: boolean): boolean;
   endOverdrafts(): void;

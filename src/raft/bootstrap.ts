@@ -211,7 +211,7 @@ export class ClusterBootstrap {
   #begun(statuses: readonly (BootstrapStatus | undefined)[]): readonly GroupMember[] | undefined {
     for (const status of statuses) {
       if (status?.kind !== "begun" || !has(status.voters, this.#self)) continue;
-      // A bootstrap started by a lost disk may already have been abandoned.
+      // A bootstrap started by a node that has since lost its disk may already have been abandoned.
       // ⚑ lost-beginning-counts-not
       if (!has(this.#gone, status.self)) return status.voters;
     }
@@ -240,7 +240,7 @@ export class ClusterBootstrap {
     return gathered;
   }
 
-  /** A group exists. Either this node agreed to it, or it was bootstrapped without this store. */
+  /** Handles an existing group, which this node either agreed to or is not a member of. */
   #existing(statuses: readonly (BootstrapStatus | undefined)[]): BootstrapStep | undefined {
     const members = statuses.filter(
       (status) => status?.kind === "cluster" || status?.kind === "member",

@@ -53,7 +53,10 @@ export type RaftLeadership = {
   transfer: LeadershipTransfer | undefined;
 };
 
-/** How long a node with a slow disk lets others campaign first: time for a vote from that disk. */
+/**
+ * How long a node with a slow disk lets others campaign first: long enough for that disk to sync a
+ * vote.
+ */
 const yieldMs: Duration = 10_000;
 /**
  * The number of maximum election timeouts to defer to each vote request. Without a request, all
@@ -182,7 +185,7 @@ export class RaftState {
     return this.term !== this.durable.term || this.votedFor !== this.durable.votedFor;
   }
 
-  /** Leaves the next elections to nodes with quicker disks, but not for long. */
+  /** Temporarily defers elections to nodes with faster disks. */
   yieldElections(): void {
     this.yieldsUntil = after(this.now, yieldMs);
   }

@@ -141,7 +141,7 @@ export class Raft {
 
   /**
    * Asks for an index at which a linearizable read is safe. The response comes in `readStates`,
-   * with the caller's token. False when this node does not lead, or too many requests wait.
+   * with the caller's token. False when this node is not the leader, or too many requests wait.
    */
   readIndex(token: number): boolean {
     const { leadership, config } = this.#state;

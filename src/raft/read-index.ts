@@ -66,7 +66,7 @@ export class ReadRounds {
     return round.requests.map((token) => ({ token, outcome: "confirmed", index }));
   }
 
-  /** Fails every request, because the node no longer leads. */
+  /** Fails every request, because the node is no longer the leader. */
   abort(): ReadState[] {
     const requests = [...(this.#round?.requests ?? []), ...this.#waiting];
     this.#round = undefined;

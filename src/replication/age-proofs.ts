@@ -17,7 +17,7 @@ export type AgeProof = {
   readonly lastContactAt: Instant;
 };
 
-/** The last response of a process, which confirms all positions that it did not change. */
+/** The last response from a primary's process. It also confirms all positions that it omits. */
 type Source = {
   readonly from: Incarnation;
   number: number;
@@ -85,7 +85,7 @@ export class AgeProofs {
     return older.findLast(({ epoch, last }) => has(epoch, last));
   }
 
-  /** Forgets shards without a replica here. */
+  /** Discards the proofs of shards without a local replica. */
   retain(isHere: (shard: ShardId) => boolean): void {
     for (const shard of this.#rows.keys()) if (!isHere(shard)) this.#rows.delete(shard);
   }

@@ -47,7 +47,10 @@ const rangesAhead = 2;
  */
 const unackedBytesMax = 64 * 1024;
 
-/** Counts a process's resumes for a shard, over all epochs and all its replicas of that shard. */
+/**
+ * Counts a process's resume messages for a shard, over all epochs and all its replicas of that
+ * shard.
+ */
 export type RoundCounter = { round: number };
 
 export type BackupOptions = {
@@ -441,7 +444,7 @@ export class Backup {
     this.#onStreamResumed();
   }
 
-  /** Lists items from before the catch-up, a few ranges ahead of the walk. */
+  /** Lists items from before the catch-up, a few ranges ahead of the scan. */
   #listRetained(): void {
     const named = this.#listedTo;
     while (named.length > 1 && (named[1] ?? walkEnd) <= this.#data.cursor) named.shift();

@@ -63,7 +63,7 @@ export function sendTables(
 }
 
 /**
- * Sends chunks of the walk while few are in flight and the pacer allows. Call this only after the
+ * Sends chunks of the scan while few are in flight and the pacer allows. Call this only after the
  * replica was sent every record: a chunk belongs at the current end of the stream.
  */
 export function sendChunks(progress: ReplicaProgress, context: CatchUpContext): void {

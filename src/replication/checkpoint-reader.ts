@@ -69,7 +69,7 @@ export class CheckpointReader {
     else this.#end(reading);
   }
 
-  /** No more parts follow: restores the replicas that lack only evictable items. */
+  /** Call this after the last part. Restores the replicas that lack only evictable items. */
   finish(): void {
     for (const reading of this.#usable.values()) {
       reading.isPartial = true;

@@ -139,7 +139,9 @@ export class Feeder {
       .map(({ member }) => member);
   }
 
-  /** Whether a repeated resume needs no response: the last one arrived, or was sent just now. */
+  /**
+   * Whether a duplicate resume can be ignored, because the response has arrived or was just sent.
+   */
   hasResponded(progress: ReplicaProgress, resume: Resume, now: Instant): boolean {
     if (resume.round !== progress.round || progress.state === "waiting-for-removal") return false;
     const recently = now - (progress.respondedAt ?? now) < this.#settings().retryMs / 2;

@@ -26,7 +26,7 @@ type Candidate = {
   readonly requiredSequence: Sequence;
 };
 
-/** A proposal of unknown outcome: only a newer configVersion resolves it, never a timeout. */
+/** A proposal with an unknown outcome: only a newer configVersion resolves it, never a timeout. */
 type Unresolved = {
   readonly expect: ShardExpectation;
   /** The union of all sets proposed at this configVersion. */
@@ -119,7 +119,9 @@ export class InSyncSet {
     return this.mayBePromoted(member) || this.isCandidate(member);
   }
 
-  /** Whether a set with this member is or may yet be committed: it must keep its replica. */
+  /**
+   * Whether the member is in a set that is or may yet be committed, so that it must keep its data.
+   */
   mayBePromoted(member: Member): boolean {
     return hasMember(this.committed, member) || hasMember(this.#proposed(), member);
   }

@@ -120,8 +120,8 @@ export class LogMemory {
   }
 
   /**
-   * Whether a log that holds `held` bytes must drop some. A log within its share never has to:
-   * another one holds more.
+   * Whether a log that holds `held` bytes must drop some. A log within its share never does, since
+   * another must then exceed its own.
    * @param isSpare whether every replica has the records it would drop
    */
   isShort(held: number, isSpare: boolean): boolean {

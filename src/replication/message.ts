@@ -84,7 +84,7 @@ export type Ack = MessageHead & {
   readonly sequence: Sequence;
   /** The last sequence staged by a rewinding replica. For flow control only; it is not an ack. */
   readonly staged: Sequence;
-  /** The replica's cursor in its walk; `walkEnd` when it is complete. */
+  /** The replica's cursor in its scan; `walkEnd` when it is complete. */
   readonly cursor: number;
 };
 
@@ -146,7 +146,7 @@ export const rareMessage = union(
     /** Primary → replica: a part of the tables; begins a full catch-up, or ends a rewind. */
     tables: struct({
       ...head,
-      /** True: discard everything and start a new walk. False: they end a rewind's responses. */
+      /** Whether the tables start a full resynchronization. Otherwise they complete a rewind. */
       full: flag,
       /** The primary's last sequence when it exported the tables. */
       at: streamSequence,

@@ -37,7 +37,7 @@ export class ReplicaProgress {
   resumesFrom: Sequence;
   /** The last record of a rewinding replica; only its own lineage has it. */
   abandoned: Sequence = noSequence;
-  /** The replica's cursor in its walk; `walkEnd` means that it is complete. */
+  /** The replica's cursor in its scan; `walkEnd` means that it is complete. */
   cursor = 0;
   /** Absolute log index of the next record to send. */
   next = 0;
@@ -51,16 +51,16 @@ export class ReplicaProgress {
   directUntil: Instant = longAgo;
   /** The scan cursor sent so far. */
   walkSent = walkEnd;
-  /** Hashes of items to send before the walk reaches them, hottest first. */
+  /** Hashes of items to send before the scan reaches them, hottest first. */
   hottest: readonly number[] = [];
   /**
    * Hashes sent ahead since the replica last reported its position. They are stored signed, since
    * larger numbers would be boxed.
    */
   readonly sentAhead = new Set<number>();
-  /** The items that the replica kept from before the walk; undefined means that it began empty. */
+  /** The items that the replica kept from before the scan; undefined means that it began empty. */
   retained: RetainedItems | undefined;
-  /** Items of the current walk that were sent, and their bytes. */
+  /** Items of the current scan that were sent, and their bytes. */
   itemsWalked = 0;
   bytesWalked = 0;
   inFlightBytes = 0;
@@ -88,7 +88,7 @@ export class ReplicaProgress {
     return this.cursor === walkEnd;
   }
 
-  /** Chunks of the walk in flight. */
+  /** Chunks of the scan in flight. */
   get chunksInFlight(): number {
     return this.#chunks.length;
   }

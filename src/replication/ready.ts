@@ -63,7 +63,7 @@ export type ReplicaEvent =
     }
   /** The replica was emptied and began a full catch-up. */
   | { readonly kind: "snapshot-begun"; readonly at: Sequence }
-  /** The walk reached its end: the replica is complete. */
+  /** The scan reached its end: the replica is complete. */
   | { readonly kind: "caught-up"; readonly at: Sequence; readonly items: number }
   | { readonly kind: "needs-full"; readonly reason: FullReason; readonly detail: string }
   /** A deposed primary's records are gone and cannot be counted: its log was too short. */
@@ -119,7 +119,7 @@ export type ReplicaProgressStatus = {
   readonly inSync: boolean;
   readonly state: "probing" | "streaming" | "rewinding" | "walking" | "waiting-for-removal";
   readonly inFlightBytes: number;
-  /** Items sent by the walk of a full catch-up, and their approximate bytes. */
+  /** Items sent by the scan of a full catch-up, and their approximate bytes. */
   readonly itemsWalked: number;
   readonly bytesWalked: number;
 };

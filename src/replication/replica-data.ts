@@ -34,8 +34,8 @@ export class ReplicaData {
   /** The highest sequence known to be on all promotable replicas. It never decreases. */
   sweepable: Sequence = noSequence;
   /**
-   * The last SPLIT record. Earlier records also concern another shard now: no other replica may
-   * continue from before it ⚑.
+   * The last SPLIT record. Earlier records include another shard's keys, so no replica may resume
+   * from before it ⚑.
    */
   splitAt: Sequence = noSequence;
   /** The epochs in which this process, or the one whose checkpoint it restored, was primary. */
@@ -115,8 +115,8 @@ export class ReplicaData {
   }
 
   /**
-   * Prepares the data for a new primary: nothing from before the shard's last cold start counts,
-   * even if this process never saw that epoch and first learns of a later one.
+   * Prepares the data for a new primary: anything from before the shard's last cold start is
+   * discarded, even if this process never saw that epoch and first learns of a later one.
    */
   beginUnder(shard: Shard): void {
     const { staleEpoch } = shard;

@@ -17,7 +17,7 @@ export type ReplicationSettings = {
   readonly rewindBytesMax?: number;
   /** Bytes of records in flight to one replica. Default limits.replicationInFlightBytesMax. */
   readonly inFlightBytesMax?: number;
-  /** Bytes of one chunk of a walk, a rewind or the tables. Default limits.catchUpChunkBytes. */
+  /** Bytes of one chunk of a scan, a rewind or the tables. Default limits.catchUpChunkBytes. */
   readonly chunkBytes?: number;
   /** A larger record is sent in chunks. By default, none below cluster version 4 is larger. */
   readonly wholeRecordBytesMax?: number;

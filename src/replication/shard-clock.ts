@@ -9,7 +9,7 @@ import { type ShardTime, shardTime } from "../model/ids.js";
  * goes back.
  */
 export class ShardClock {
-  /** The latest time received, and when: this clock continues from there. */
+  /** The latest shard time received, and its local arrival time. */
   #base = 1;
   #at: Instant | undefined;
 
@@ -35,7 +35,7 @@ export class ShardClock {
     this.#at = now;
   }
 
-  /** Continues from another clock of this process. */
+  /** Synchronizes with another shard clock of this process. */
   follow(other: ShardClock): void {
     this.#base = other.#base;
     this.#at = other.#at;

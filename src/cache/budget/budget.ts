@@ -12,7 +12,10 @@ import type { Demand, Shortage } from "./demand.js";
 import { evictForGrants, makeNodeRoom } from "./node-room.js";
 import { type Choice, type Shortfall, Victims } from "./victims.js";
 
-/** The most surplus items that one write evicts, which takes a fraction of a millisecond. */
+/**
+ * The maximum number of surplus items that one write evicts, which takes a fraction of a
+ * millisecond.
+ */
 const excessStep = 256;
 
 /** The margin for writes that help drain a namespace: a fraction of its limits, and a minimum. */
@@ -105,9 +108,8 @@ function isOnlyItem({ budget }: Namespace, { growth, replaced }: Demand, evicted
 }
 
 /**
- * Up to `max` evictions for a namespace whose budget is exceeded, where a write waits for room, or
- * for a node that asks for room.
- * Costs nothing if nothing has grown and no budget has shrunk since the last call.
+ * Up to `max` evictions for an exceeded budget, a waiting write or a full node. Costs nothing if
+ * usage has not grown and no budget has shrunk since the last call.
  */
 export function overflow(state: ShardState, max: number): readonly Eviction[] {
   const evictions: Eviction[] = [];

@@ -18,15 +18,17 @@ const fullPart = 0.05;
  */
 const nearlyFullPart = 0.2;
 /**
- * The most that one primary, and all together, are granted in advance. Unreachable ones cannot
- * return their grants, which must not make an empty node look full.
+ * The limits on advance grants, per primary and in total. Unreachable primaries cannot return their
+ * grants, which must not make an empty node look full.
  */
 const advanceFraction = { one: 1 / 3, all: 1 / 2 };
 /** The pool's guaranteed size, regardless of fixed namespaces: at most this fraction of memory. */
 const poolFloor = { part: 1 / 32, bytes: 1024 * 1024 };
 /** Memory moves to an evicting primary from one whose score per slot is this many times higher. */
 const unevenFrom = 1.25;
-/** From this ratio on, its writes wait for that room, if it has little cold data of its own. */
+/**
+ * From this ratio on, a primary with little cold data waits for that memory instead of evicting.
+ */
 const defers = { from: 2, belowPart: 1 / 12 };
 /** The fraction of the memory that moves between primaries in one round. */
 const movedPart = 1 / 64;
@@ -53,7 +55,7 @@ export type PlannedReplica = {
 export type Claimant = {
   readonly node: NodeId;
   readonly wanted: number;
-  /** Whether its writes have recently evicted for lack of room here. */
+  /** Whether its writes have recently evicted to stay within this node's grant. */
   readonly isEvicting: boolean;
   /** The memory that the primary may still use under all outstanding grants. */
   readonly held: number;

@@ -23,7 +23,7 @@ export const unlimited: Amount = {
   items: Number.POSITIVE_INFINITY,
 };
 
-/** A namespace in one shard, as its budget sees it. */
+/** A budget's view of a namespace in one shard. */
 type Member = {
   readonly owner: number;
   readonly config: StoredConfig;
@@ -68,7 +68,7 @@ export class Budget {
   wanted = nothing;
   /** Bytes to free although the budget is not full, because the node has no memory left. */
   shortBy = 0;
-  /** Whether the excess remains only because unevictable items were in the way. */
+  /** Whether the excess remains only because unevictable items had to be skipped. */
   isBehind = false;
   /** Estimates the effect of a different size. Only shared budgets have a sampler. */
   sampler: CurveSampler | undefined = undefined;
@@ -97,7 +97,7 @@ export class Budget {
    */
   surplus(isLimited: boolean): Amount {
     const { held, bytesMax, shortBy } = this;
-    // The waiting write may have become too large for any amount of room.
+    // The waiting write may have become too large to ever fit.
     if (this.wanted.bytes > bytesMax) this.wanted = nothing;
     const { wanted } = this;
     // A single item may exceed this node's share of the budget.

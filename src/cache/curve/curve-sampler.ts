@@ -14,7 +14,7 @@ import { SamplingPace } from "./sampling-pace.js";
 
 type Amount = { readonly bytes: number; readonly items: number };
 
-/** The part of a budget that decides how large the miniatures are. */
+/** The part of a budget that decides how large the miniature caches are. */
 export type SampledBudget = {
   readonly share: Amount;
   readonly held: Amount;
@@ -41,7 +41,7 @@ const keysMin = 256;
 const adaptiveWork = 6;
 /** Counts cover the last one to two periods of this length. */
 const periodMs = 30 * 60_000;
-/** The tags of an item that its miniatures keep. */
+/** The maximum number of tags per item in miniature caches. */
 const tagsRetained = 4;
 /** Slots for the keys that have missed and are probably being loaded. */
 const loadSlots = 1024;
@@ -220,7 +220,8 @@ export class CurveSampler {
     const slot = hash % streakSlots;
     const streak = item !== none && this.#streakHashes[slot] === hash ? this.#streaks[slot]! : 0;
     let missed = 0;
-    // A hot key in the sample would take most of the time, and change nothing.
+    // Simulating every hit of a sampled hot key would dominate the cost without changing the
+    // result.
     if (streak < streakMax || this.#weight === 1) {
       if (!this.#begin(shard, hash, now)) return;
       missed = this.#readMiniatures(shard, hash, item, now);

@@ -22,7 +22,7 @@ export class AdaptiveOrder implements PolicyOrder {
   /** The rules for a large cache, in trial order. */
   #rules: readonly Rule[] = [];
   #current = 0;
-  /** Whether an item was requested here, and not only copied. */
+  /** Whether any item was accessed locally, as opposed to only replicated. */
   #isUsed = false;
   /** Its size in bytes when full. Unknown before the first eviction. */
   #capacity = Number.POSITIVE_INFINITY;
@@ -46,7 +46,7 @@ export class AdaptiveOrder implements PolicyOrder {
   }
 
   seed(item: Handle, frequency: number): void {
-    // Until an order is used, its shadows do not know how large a sample is needed.
+    // Before the first access, the shadow caches cannot determine their sample size.
     if (this.#isUsed) this.#introduce(item, frequency);
     this.#order.seed(item, frequency);
     this.#added();

@@ -53,7 +53,7 @@ export class FrequencySketch {
     return this.#length * Uint32Array.BYTES_PER_ELEMENT;
   }
 
-  /** Makes room for this many keys. A small table halves its counts when it grows. */
+  /** Sizes the table for this many keys. A small table halves its counts when it grows. */
   ensure(keys: number): void {
     if (keys <= this.#keys) return;
     this.#keys = keys;
@@ -68,7 +68,7 @@ export class FrequencySketch {
     this.#halve(this.#length);
   }
 
-  /** Forgets all requests, and makes room for this many keys. */
+  /** Clears all counts, and sizes the table for this many keys. */
   restart(keys: number): void {
     this.#regions = [new Uint32Array(countersPerWord)];
     this.#requests = 0;

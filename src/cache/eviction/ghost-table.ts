@@ -54,7 +54,7 @@ class GhostList {
   /** Keys for each step, as a ring. */
   counts: Uint16Array | Uint32Array = new Uint16Array(1);
 
-  /** Forgets all keys, and makes room for this many steps with this many keys each. */
+  /** Clears the list, and sizes it for this many steps with this many keys each. */
   start(steps: number, keys: number): void {
     const length = 2 ** Math.ceil(Math.log2(steps));
     this.counts = keys < 0x1_0000 ? new Uint16Array(length) : new Uint32Array(length);
@@ -91,7 +91,7 @@ export class GhostTable {
     return this.#slots.byteLength + 2 * this.#lists[0].counts.byteLength;
   }
 
-  /** Makes room for this many keys. Clears the table if there were never this many before. */
+  /** Sizes the table for this many keys. Growing it clears it. */
   ensure(keys: number): void {
     if (keys <= this.#window) return;
     if (keys > largeKeys) this.#layout = coarse;
@@ -105,7 +105,7 @@ export class GhostTable {
     for (const list of this.#lists) list.start(steps, this.#step);
   }
 
-  /** Forgets all keys, and needs no memory until `ensure` is called again. */
+  /** Clears the table and frees its memory until `ensure` is called again. */
   clear(): void {
     this.#window = 0;
     this.#buckets = 1;

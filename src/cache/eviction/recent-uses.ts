@@ -1,7 +1,7 @@
 // Tracks the most heavily used recent keys. Eviction policies cannot supply them: some know only
 // which items they would evict last, and others do not reorder on access. Hot path: bench:engine.
 
-/** The number of remembered uses, and thus the most keys. */
+/** The number of accesses tracked, which also bounds the number of keys. */
 const usesRetained = 4096;
 const mask = usesRetained - 1;
 /** Counts are above the 32 bits of the hashes. */

@@ -88,13 +88,13 @@ export class RuleTrials {
   #leader = 0;
   /** Requests for known keys before anything was evicted. */
   #repeated = 0;
-  /** The rule to begin with. */
+  /** The initially preferred rule. */
   #favoured = byFrequency;
   /** The rule whose vote counts most. */
   #heaviest = byFrequency;
   readonly #weights = new Float64Array(voterSets);
   #isWeighed = false;
-  /** The share of the keys that shadows see. */
+  /** The sampling rate of the shadow caches. */
   #rate = 1;
   /** The total number of keys evicted from shadow caches. */
   departures = 0;

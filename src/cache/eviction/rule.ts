@@ -29,7 +29,9 @@ export interface Rule {
   evicting(item: Handle): void;
 }
 
-/** The most additional items that one operation moves, so that no operation takes long. */
+/**
+ * The maximum number of additional items that one operation moves, so that no operation takes long.
+ */
 export const movesPerCall = 8;
 
 /** The maximum items skipped per selection. */

@@ -47,8 +47,8 @@ export class SegmentedOrder implements PolicyOrder {
   }
 
   /**
-   * Makes room for this many items, which are added next with all their requests. While the tables
-   * grow, the counts of different keys become inaccurate.
+   * Sizes the tables for this many items, which are added next with all their requests. While the
+   * tables grow, the counts of different keys become inaccurate.
    */
   expect(items: number): void {
     if (this.#hasSketch()) this.context.sketch.ensure(items);

@@ -125,7 +125,7 @@ export class ShardOrder {
     if (this.#items.isShared(item)) {
       this.shared--;
       this.#items.setShared(item, false);
-      // Another primary's choice of victims carries no information about this order.
+      // Another primary's choice of victims says nothing about this order's ranking.
       const isChosen = evicted && this.#isEvictableByOthers;
       this.node.order.remove(item, isChosen);
       if (isChosen) this.node.evictions++;
@@ -253,7 +253,7 @@ export class ShardOrder {
       !isLate || this.node.unmergedOwners.has(this.#owner),
       "the node's order knows who has more items",
     );
-    // Every shard would walk over the items of all others.
+    // Otherwise checking every shard would take quadratic time.
     if (!this.isListable && 4 * this.shared < this.node.order.size) return;
     if (this.shared > 0) this.node.order.checkInvariants();
     const seen = new Set<Handle>();

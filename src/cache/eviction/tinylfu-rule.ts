@@ -69,7 +69,7 @@ export class TinyLfuRule implements Rule {
    */
   takeOver(from: Rule): void {
     const segments = this.#segments;
-    // The old items had more requests than any new one can get within the window.
+    // Age the counts, or no new item could match the old items' frequencies while in the window.
     this.#sketch.age();
     if (!(from instanceof TinyLfuRule) && segments.main.bytes > segments.kept.bytes)
       segments.rename(young, retained, main);

@@ -45,8 +45,8 @@ type SoftMarks = ValueOf<typeof softMarks>;
 const outageGraceMs = 60_000;
 
 /**
- * The limit on remembered tags. The newest forgotten one applies to all forgotten tags. Every
- * replica forgets the same ones, since all apply the same records in the same order.
+ * The limit on tracked tags. The newest discarded mark applies to all untracked tags. All replicas
+ * discard the same ones, since they apply the same records in the same order.
  */
 const tagsMax = 4096;
 

@@ -50,7 +50,7 @@ export class InvalidationStamps implements NamespaceStamps {
    */
   #allBefore = 0 as Sequence;
   /**
-   * The mark of a tagged item that has survived everything so far: `newest`, or more after a
+   * The mark for a tagged item that has passed all invalidations so far: `newest`, or more after a
    * rewind. Earlier marks may then be higher than records that the replica did not have yet.
    */
   #survivor = 0 as Sequence;
@@ -124,7 +124,10 @@ export class InvalidationStamps implements NamespaceStamps {
     this.#invalidates(from.newest);
   }
 
-  /** Records were undone, and others may replace them, so all items must be checked again. */
+  /**
+   * Forces all items to be rechecked after a rollback, since other records may replace the undone
+   * ones.
+   */
   recheck(): void {
     // ⚑ survivors-checked-anew
     this.#survivor++;

@@ -20,5 +20,8 @@ export function columnOf(unit: number, base: number): number {
   return Math.min(columnMax, Math.max(1, unit - base));
 }
 
-/** The most units between base and time. Beyond that, all values are converted to a new base. */
+/**
+ * The maximum number of units between base and time. Beyond that, all values are converted to a new
+ * base.
+ */
 export const driftMax = 0x4000;

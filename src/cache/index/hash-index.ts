@@ -126,10 +126,10 @@ export class HashIndex {
   }
 
   /**
-   * One step of a walk over all items. Clears `out` and fills it with the items from hash
-   * `from` on, in ascending order, about `max` of them, or some 1,500 at most. Never splits a
-   * hash. Returns the hash to continue from, or 2³² at the end. An item that exists during
-   * the whole walk is seen exactly once, whatever changes between the steps.
+   * One step of a scan over all items. Clears `out` and fills it with the items from hash `from`
+   * on, in ascending order, about `max` of them, or some 1,500 at most. Never splits a hash.
+   * Returns the hash to continue from, or 2³² at the end. An item that exists during the whole scan
+   * is seen exactly once, whatever changes between the steps.
    */
   range(from: number, out: Handle[], max = Number.POSITIVE_INFINITY): number {
     out.length = 0;

@@ -74,7 +74,7 @@ export class HeldMemory {
    * the transfer makes it young garbage, which the next small collection frees.
    */
   freeBuffer(buffer: ArrayBufferLike): void {
-    // V8 measures its 64 MB from the low-water mark, so allocate the replacement first.
+    // V8 measures this threshold from the low-water mark, so allocate the replacement first.
     if (buffer.byteLength === this.#bufferBytes) this.#replenish();
     if (buffer instanceof ArrayBuffer) structuredClone(buffer, { transfer: [buffer] });
   }

@@ -120,7 +120,7 @@ export class TagSkips implements TagSkipping {
     return stamp <= skipped ? skipped : 0;
   }
 
-  /** Forgets old skips, by the same limits as logged invalidations. */
+  /** Discards old skips, by the same limits as logged invalidations. */
   trim(): void {
     if (this.#stamps.size === 0) return;
     const { memory, limits } = this.#host;

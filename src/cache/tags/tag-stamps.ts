@@ -34,7 +34,7 @@ export class TagStamps {
   /** Stamps by the numbers of their tags. */
   #pages: (Float64Array | undefined)[] = [];
   #size = 0;
-  /** Everything up to here is acknowledged, so no rewind goes below it. */
+  /** The highest acknowledged sequence, below which nothing is rolled back. */
   #acked = none;
   /** Changes above `#acked`, oldest first. Each holds a reference to its tag's number. */
   readonly #changes = new TagChanges();
@@ -110,7 +110,7 @@ export class TagStamps {
     this.#markTime(stamp, now);
   }
 
-  /** Applies a record that forgets a tag's stamp. */
+  /** Applies a record that discards a tag's stamp. */
   drop(owner: TagOwner, tag: string, sequence: Sequence): void {
     const number = this.#names.find(owner, utf8(tag));
     if (this.at(number) === none) return;
@@ -185,7 +185,7 @@ export class TagStamps {
     });
   }
 
-  /** Forgets the tags of a deleted namespace. No rewind restores it. */
+  /** Discards the tags of a deleted namespace. No rewind restores it. */
   forgetNamespace(namespace: NamespaceId): void {
     const isOurs = (number: number) => this.#names.ownerOf(number) === namespace;
     this.#each((number) => {

@@ -37,7 +37,7 @@ export function decideFill(decision: Decision, target: Target, request: FillRequ
   const isNegative = request.loaded.kind === "not-found";
   const stored = decideSet(decision, target, setOfFill(request, namespace.config), isNegative);
   if (stored.kind === "apply") namespace.recordLoad(decision.now - lease.from);
-  // Unless the same value may be stored later, the lease would never be used.
+  // End the lease unless a retry may succeed, since it would never be used.
   if (stored.kind === "refuse") return isRetryable(stored.code) ? stored : { ...stored, records };
   if (stored.kind !== "answer") return stored;
   const { insync, outcome } = stored;

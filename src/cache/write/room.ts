@@ -192,7 +192,7 @@ function mayHaveDeadItems({ budget }: Namespace): boolean {
   return false;
 }
 
-/** Whether items of other shards can make room. */
+/** Whether items of other shards can be evicted. */
 function canEvictElsewhere(namespace: Namespace): boolean {
   const { budget } = namespace;
   return budget.isShared && budget.held.items > namespace.heldItems();

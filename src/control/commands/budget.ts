@@ -22,8 +22,8 @@ const fragmentationPct = 12;
 const mib = 1024 * 1024;
 
 /**
- * The fraction of the memory that namespaces with `max_bytes_pct` fill. The rest allows for nodes
- * that have more replicas than others.
+ * The fraction of the memory that namespaces with `max_bytes_pct` may use. The rest is headroom for
+ * nodes that have more replicas than others.
  */
 const automaticFraction = 0.9;
 

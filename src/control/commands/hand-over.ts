@@ -68,7 +68,7 @@ export function applyHandOverShard(draft: Draft, command: HandOverShard): Comman
   return done(draft, begin(draft, shard, { to, reason: command.reason, chosen }));
 }
 
-/** What to record about an explicitly requested primary. */
+/** The record of an explicitly requested primary. */
 function choiceOf({ chosen, primary }: Shard, to: Member, relieves = false): Choice | undefined {
   const over = chosen?.over ?? primary?.node;
   if (over === undefined || over === to.node) return undefined;

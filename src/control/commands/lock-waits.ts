@@ -29,7 +29,7 @@ export function applyEndLockWait(draft: Draft, { since, ttlMs }: EndLockWait): C
   return done(draft);
 }
 
-/** The shard with the wait that follows a loss of its data in this entry. */
+/** Returns the shard with the lock wait required after this entry discards its data. */
 export function withLockWait(draft: Draft, shard: Shard): Shard {
   const namespaces = [...draft.namespaces.values()].flatMap(({ id, lockTtlMs }) =>
     lockTtlMs === undefined ? [] : [{ id, ttlMs: lockTtlMs }],

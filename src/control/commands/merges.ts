@@ -31,7 +31,7 @@ import { done, expected, type Refusal, refused } from "./outcome.js";
 import { mergedRecoverySet } from "./recovery-sets.js";
 import { hasEpochsLeft, installed } from "./shard-change.js";
 
-/** A shard as its primary released it. */
+/** A shard's state at its release. */
 type Released = { readonly shard: Shard; readonly last: Sequence; readonly time: ShardTime };
 
 /** The initial state shared by all shards that one entry creates. */

@@ -78,7 +78,7 @@ function malformedRegister(draft: Draft, command: Register): Refusal | undefined
     return invalid("memoryBytes must be a whole number of bytes");
   }
   const before = draft.nodes.get(command.node);
-  // The old store also holds facts from before the removal, for instance that the node votes.
+  // The old store also holds state from before the removal, such as the node being a voter.
   if (before?.state === "GONE" && before.storeId === command.storeId) {
     return invalid(`${command.node} was removed; it may come back with an empty data directory`);
   }

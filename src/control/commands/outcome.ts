@@ -45,7 +45,7 @@ export class Batch {
     this.#apply(id, this.#draft.shard(id) ?? noShard(id), apply);
   }
 
-  /** Counts an outcome that belongs to no item. */
+  /** Records an outcome that belongs to no batch item. */
   addOutcome(refusal: Refusal | undefined): void {
     if (refusal === undefined) this.#applied = true;
     else this.#first ??= refusal;

@@ -106,7 +106,7 @@ function restore(draft: Draft, shard: Shard, offer: Offer): void {
     return isAccepted && recovery.namespaces.includes(namespace) ? [namespace] : [];
   });
   const member = recoveryMember(draft, next, by);
-  // Until its new segment is written, an exact source can offer the old ones again.
+  // Until its new segment is written, an exact source can offer its old segments again.
   const floor = (isExact && membershipOf(draft, shard, by)?.floor) || member.floor;
   const reopened: Shard = {
     ...next,

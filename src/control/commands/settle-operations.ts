@@ -136,7 +136,7 @@ function isNeeded(draft: Draft, shard: Shard): boolean {
   );
 }
 
-/** Whether a replica no longer counts: it may only be listed until it reports a loss. */
+/** Whether a replica is unusable, and remains listed only to report a loss. */
 function isCutOff(draft: Draft, shard: Shard, member: Member): boolean {
   return !isEligible(draft.nodes, member) && !hasMember(shard.inSync, member);
 }

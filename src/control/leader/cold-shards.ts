@@ -25,8 +25,8 @@ import {
 import type { LeaderView } from "./roster.js";
 
 /**
- * While nothing is served: how long to wait for more nodes after the latest registration. The first
- * placement waits longer: nothing is served yet, and the other nodes may still be starting.
+ * While no shard is served, how long to wait for more nodes after the latest registration. The
+ * initial placement waits longer, since other nodes may still be starting.
  */
 const settleMs = { first: 5000 as Duration, again: 1500 as Duration };
 
@@ -198,7 +198,7 @@ function mayHoldDirtyItems({ namespaces }: ControlState): boolean {
   return [...namespaces.values()].some(({ config }) => config.writePolicy === "write_behind");
 }
 
-/** Nodes that must not be given a shard now. */
+/** Nodes that are currently ineligible for shards. */
 function unfit({ roster }: LeaderView): ReadonlySet<NodeId> {
   const active = new Set(roster.active.map(({ record }) => record.id));
   const all = roster.all.map(({ record }) => record.id);

@@ -111,8 +111,8 @@ export class Coordinator {
 
   /**
    * @param from the sender according to the transport
-   * @param readIndex confirms a heartbeat that proves by itself that this node still led when it
-   * was sent; otherwise it waits for a ReadIndex round
+   * @param readIndex confirms a heartbeat that proves by itself that this node was still the leader
+   * when it was sent; otherwise it waits for a ReadIndex round
    */
   receive(from: NodeId, message: LeaseMessage, now: Instant, readIndex?: LogIndex): void {
     const leadership = this.#leadership;

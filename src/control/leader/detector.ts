@@ -9,7 +9,7 @@ import { memberText } from "../../model/shard-map.js";
 export type DetectorLimits = {
   /** A longer gap between ticks is treated as a leader pause, and is not counted. */
   readonly tickGapMaxMs: Duration;
-  /** A slower ReadIndex round proves nothing about the time before it ended. */
+  /** A slower ReadIndex round is no evidence that the leader was healthy during it. */
   readonly roundMaxMs: Duration;
 };
 

@@ -20,14 +20,14 @@ import type { LeaderView, RosterEntry } from "./roster.js";
 /** Unanswered rounds after which a suspected node is fenced even without a successor. */
 const unansweredRoundsMax = 10;
 
-/** A node that must not be trusted with a lease, and why. */
+/** A node suspected of failure, and the reason. */
 type Suspect = { readonly view: RosterEntry; readonly reason: string };
 
 /** Manages failovers for one leader term. */
 export class Failovers {
   readonly #positions: PositionRounds;
   readonly #grantor: LeaseGrantor;
-  /** Rounds that brought no response about a suspect's shards, by suspect. */
+  /** For each suspect, the number of position queries without any response. */
   readonly #unansweredRounds = new Map<string, number>();
 
   constructor(term: Term, grantor: LeaseGrantor) {
@@ -201,7 +201,7 @@ function needsPrimary(shard: Shard, cluster: LeaderView, suspects: readonly Susp
   if (shard.epoch === 0) return false;
   const primary = cluster.roster.current(shard.primary);
   if (primary === undefined || primary.record.state === "GONE") return true;
-  // A node that came back resumes with its own replica once it is unfenced.
+  // A returning node resumes with its own replica once it is unfenced.
   if (primary.record.state === "FENCED") return !primary.returned;
   return suspects.some(({ view }) => view === primary);
 }

@@ -25,7 +25,7 @@ type Reach = readonly [shards: number, homeNodes: number, isHome: number];
 
 type Better = { readonly node: NodeId; readonly since: Instant; rounds: number };
 
-/** The search for a better leader during one leader term. */
+/** Chooses the preferred leader during one leader term. */
 export class LeaderChoice {
   #better: Better | undefined;
   #triedAt: Instant = longAgo;
@@ -41,8 +41,8 @@ export class LeaderChoice {
   }
 
   /**
-   * The voter that should lead instead; undefined means none, or not yet. Call this once after each
-   * round of `probe`.
+   * The voter that should take over as leader; undefined means none, or not yet. Call this once
+   * after each round of `probe`.
    */
   next(cluster: LeaderView, probe: IndirectProbe, { self, ids }: Voters): NodeId | undefined {
     const { roster, time } = cluster;
@@ -77,10 +77,7 @@ export class LeaderChoice {
   }
 }
 
-/**
- * Returns undefined if it has not reported, or could not lead: it does not reach a majority of the
- * voters.
- */
+/** Returns undefined if the voter has not reported, or cannot reach a majority. */
 function reach(
   { member, record }: RosterEntry,
   voters: readonly RosterEntry[],

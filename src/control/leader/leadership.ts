@@ -108,7 +108,7 @@ export class Leadership {
     this.#voters = voters;
   }
 
-  /** The voter that should lead instead, returned only once. */
+  /** The voter that should take over as leader, returned only once. */
   takeSuccessor(): NodeId | undefined {
     const successor = this.#successor;
     this.#successor = undefined;

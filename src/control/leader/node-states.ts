@@ -13,16 +13,20 @@ import type { PlanTime } from "./plan-time.js";
 import type { ProposalTracker } from "./proposals.js";
 import type { LeaderView, RosterEntry } from "./roster.js";
 
-/** A node that gives up its lease twice within this time is drained, so that it does not flap. */
+/**
+ * A node that relinquishes its lease twice within this time is drained, so that it does not flap.
+ */
 const giveUpWindowMs: Duration = 60_000;
 
 /** Before this cluster version, a node cannot announce that it will return. */
 const announcingVersion = 3;
 
-/** The last heartbeat whose lease was relinquished, and the times of that within the window. */
+/**
+ * The last heartbeat whose lease was relinquished, and the times of relinquishments in the window.
+ */
 type GivenUp = { through: number; times: Instant[] };
 
-/** The states of nodes during one leader term. */
+/** Manages node states for one leader term. */
 export class NodeStates {
   readonly #givenUp = new Map<string, GivenUp>();
   /** When this leader first saw a process drained for relinquishing its lease too often. */
@@ -30,7 +34,7 @@ export class NodeStates {
   /** Shards whose primary was unfenced at this epoch: they resume at a new one. */
   readonly #resume = new Map<ShardId, Epoch>();
 
-  /** Counts how often a process gives up its lease. */
+  /** Counts how often a process relinquishes its lease. */
   onHeartbeat(heartbeat: Heartbeat, now: Instant): void {
     if (heartbeat.gaveUpThrough === 0) return;
     const name = memberText(heartbeat);

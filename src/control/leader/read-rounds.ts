@@ -13,7 +13,7 @@ const roundsMax = 3;
  */
 const intervalFraction = 3 / 8;
 
-/** The rounds of one node. A token is never reused, even in a later leadership. */
+/** Round tokens are never reused, even in a later leader term. */
 export class LeaseRounds {
   #lastToken = 0;
   readonly #startedAt = new Map<number, Instant>();
@@ -52,7 +52,7 @@ export class LeaseRounds {
     return token;
   }
 
-  /** Returns how long the round took; undefined if it belongs to an earlier leadership. */
+  /** Returns how long the round took; undefined if it belongs to an earlier leader term. */
   ended(token: number, now: Instant): Duration | undefined {
     const startedAt = this.#startedAt.get(token);
     this.#startedAt.delete(token);

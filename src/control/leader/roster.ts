@@ -12,7 +12,7 @@ import type { PlanTime } from "./plan-time.js";
 export type RosterEntry = {
   readonly record: NodeRecord;
   readonly member: Member;
-  /** The last heartbeat of the current incarnation in this leadership. */
+  /** The last heartbeat of the current incarnation in this leader term. */
   readonly heartbeat: Heartbeat | undefined;
   /** Sent a heartbeat within a lease, and is not fenced or about to be: may be given work. */
   readonly live: boolean;

@@ -8,10 +8,13 @@ import { type Member, type Shard, sameMember } from "../../model/shard-map.js";
 import type { ServeAfter } from "../lease/message.js";
 import type { ControlState } from "../state/control-state.js";
 
-/** A shard's bound, and when this leader saw the current epoch begin. */
+/**
+ * The earliest time at which a shard may be served, and when this leader saw the current epoch
+ * begin.
+ */
 type ServeTime = { notBefore: Instant; epochSeenAt: Instant };
 
-/** How long a new primary is sent the takeover wait of its shard. */
+/** How long confirmations to a new primary include its shard's takeover wait. */
 const freshMs = ({ settings }: ControlState): Duration => 3 * fullLease(settings);
 
 export type ServeObservation = {
@@ -94,7 +97,10 @@ export class ServeTimes {
     this.#fresh.set(primary.node, shards.add(id));
   }
 
-  /** The bound of a shard new to this leader: only one without any epoch has no leases. */
+  /**
+   * The bound for a shard that is new to this leader. Only a shard that never had an epoch is known
+   * to have no leases.
+   */
   #unknown(shard: Shard, now: Instant): ServeTime {
     return { notBefore: shard.epoch === 0 ? longAgo : this.#floor, epochSeenAt: now };
   }

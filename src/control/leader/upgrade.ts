@@ -18,14 +18,14 @@ export type UpgradeBlocker = {
   readonly why: "down" | "old" | "held";
 };
 
-/** A node's knowledge of another; undefined means no connection. */
+/** What a node knows about a peer; undefined means no connection. */
 export type SeenNode =
   | { readonly versions: SupportedVersions; readonly holdsVersion: boolean }
   | undefined;
 
 export type UpgradeFacts = {
   readonly state: ControlState;
-  /** The members of the Raft group: the first voters join it before they are registered. */
+  /** The members of the Raft group: the initial voters join it before they are registered. */
   readonly members: readonly NodeId[];
   readonly see: (node: NodeId) => SeenNode;
 };

@@ -46,7 +46,7 @@ export class LeaseHolder {
   #lastSeq = 0;
   #gaveUpThrough = 0;
   #heardSeq = 0;
-  /** The lease was given up, and no later heartbeat was confirmed. */
+  /** Whether the lease was relinquished, and no later heartbeat was confirmed. */
   #withoutLease = false;
   #nextAt: Instant = longAgo;
   #laggedBefore = false;

@@ -7,7 +7,8 @@ import type { Settings } from "../../model/settings.js";
 /** The minimum lease duration, as a multiple of the event loop lag. */
 const lagsMin = 8;
 /**
- * An extended lease covers this many lags: the next burst may be worse, and each change is slow.
+ * An extended lease is this multiple of the lag: the next burst may be worse, and each change is
+ * slow.
  */
 const lagsTarget = 12;
 /** The maximum number of doublings of the usual lease. */

@@ -14,7 +14,7 @@ type Allocation = {
   report: Pick<OriginReport, "held" | "wanted">;
   /** The last confirmation that the node received, and all later ones, oldest first. */
   sent: Sent[];
-  /** The most permits that the node may hold, whichever confirmations arrive. */
+  /** The maximum number of permits that the node may hold, whichever confirmations arrive. */
   held: number;
   /** The number of lost permits that the process has acknowledged. */
   knownLost: number;
@@ -22,7 +22,7 @@ type Allocation = {
   turn: number;
 };
 
-/** Permits whose loads may run until a time, although their actual end is unknown. */
+/** Permits whose loads have an unknown outcome, and may run until the given time. */
 export type LostPermits = { readonly permits: number; readonly until: Instant };
 
 /** The report of a process in a heartbeat. */
@@ -181,7 +181,7 @@ export class PermitLedger {
   #share(room: number, now: Instant): void {
     const turn = Math.floor(now / rotationMs);
     const entries = [...this.#allocations].sort(([a], [b]) => (a < b ? -1 : 1));
-    // A process keeps its current turn. The rest are ranked by longest wait.
+    // A process keeps its permit for the current rotation. The rest are ranked by longest wait.
     const ranks = entries.map(([, allocation]) =>
       allocation.turn === turn ? longAgo : allocation.turn,
     );

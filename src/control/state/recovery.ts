@@ -46,7 +46,7 @@ export function recoveredState(
       inSync: [],
       followers: undefined,
       pendingOp: undefined,
-      // Its offers and timeouts are void. The first cold start closes the shard again.
+      // Discard the recovery's offers and timeouts. The first cold start closes the shard again.
       recovery: undefined,
     })),
     operations: ended(lost.operations, index, reason),

@@ -21,7 +21,7 @@ export type HotKey = {
   readonly writes: number;
   readonly bytes: number;
   readonly since: Instant;
-  /** Whether clients are advised to cache the key. */
+  /** Whether clients are advised to keep the key in their near caches. */
   readonly isKept: boolean;
 };
 

@@ -20,7 +20,7 @@ export type Segment = {
   readonly first: Sequence;
   /** Why its header could not be read. Unlike corruption, this may be transient. */
   readonly readError?: string;
-  /** A replica appends to an `open` segment. In the other states it is immutable. */
+  /** A replica appends only to an `open` segment; all others are immutable. */
   state: "open" | "closed" | "synced" | "failed";
   /** Whether this process has synced it up to the end of its base. */
   hasSyncedBase: boolean;
@@ -116,7 +116,7 @@ export class Catalog {
   }
 
   /**
-   * The closed segments whose slots all have a newer base, oldest first.
+   * The closed segments that newer bases have superseded for all their slots, oldest first.
    * @param neededOf the parts of these slots that this node must still be able to restore
    */
   obsolete(neededOf: (slots: SlotRange) => readonly SlotRange[]): Segment[] {

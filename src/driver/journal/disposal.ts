@@ -31,13 +31,13 @@ export class Disposal {
     this.#parts = parts;
   }
 
-  /** Call it again while segments remain. @param obsolete oldest first */
+  /** Call this again while segments remain. @param obsolete oldest first */
   dispose(obsolete: readonly Segment[], shards: readonly Shard[]): void {
     const { catalog } = this.#parts;
     if (catalog.foreign.size > 0) this.#start(this.#setAsideForeign());
     const held: Segment[] = [];
     for (const segment of obsolete) {
-      // Without its successor, a segment would seem to be up to date.
+      // Keep successors too: without them, an older segment would appear to be current.
       const isSuccessor = held.some((older) => overlapOf(slotsOf(older), slotsOf(segment)));
       // ⚑ only-copy-is-set-aside
       const isHeld = isSuccessor || this.#awaitsReview(segment, shards);
@@ -141,7 +141,7 @@ function* mayReachInto(
     }
     return false;
   } catch {
-    // A segment that is unreadable now may be readable later.
+    // The read error may be transient, so keep the segment.
     return true;
   }
 }

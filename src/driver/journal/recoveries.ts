@@ -33,7 +33,7 @@ export type RecoveriesParts = Omit<ReplayParts, "files" | "scratch"> & {
   readonly onProgress: () => void;
 };
 
-/** The data with which a shard reopens. */
+/** The recovered data with which a shard reopens. */
 export type Recovered = {
   readonly store: ShardStore;
   readonly time: ShardTime;
@@ -96,7 +96,9 @@ export class Recoveries {
     return bytes;
   }
 
-  /** Call this once the replicas follow a new shard map, so that closed shards write nothing. */
+  /**
+   * Call this once the replicas have applied a new shard map, so that closed shards write nothing.
+   */
   follow(state: ControlState, now: Instant): void {
     const { shards, nodes } = state;
     for (const [id, attempt] of this.#attempts) {

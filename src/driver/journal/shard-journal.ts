@@ -60,7 +60,7 @@ const shrinkCheckMs = 10_000;
 const retryMs = { first: 1000, most: 8000 };
 /** A base scans all items of the shard, so each of them postpones the next by this many bytes. */
 const slackPerItem = 16;
-/** The most chunks that a base writes in one turn to keep up with the records. */
+/** The maximum number of chunks that a base writes in one turn to keep up with the records. */
 const chunksPerTurnMax = 32;
 
 export class ShardJournal implements ReplicaJournal {
@@ -89,7 +89,7 @@ export class ShardJournal implements ReplicaJournal {
   #shrinkTimer: Timer | undefined;
   /** Whether acknowledgements wait for syncs. */
   #isStrict = false;
-  /** The sequence before the first record that is buffered, not synced, or in the running sync. */
+  /** The sequences just before the first buffered, unsynced and currently syncing record. */
   #buffered = none;
   #unsynced = none;
   #syncing = none;
@@ -306,7 +306,8 @@ export class ShardJournal implements ReplicaJournal {
     if (this.#retryTimer !== undefined) return;
     // ⚑ new-namespace-needs-base
     const isContinued = store.durable.every((id) => inherited?.lacking.has(id) === false);
-    // A power cut must not reveal an earlier segment that seems to have all acknowledged writes.
+    // Otherwise a power failure could leave only an earlier segment, which would wrongly appear to
+    // have all acknowledged writes.
     // ⚑ first-sync-is-awaited
     this.#isStrict = mode === "synced" || inherited?.mode !== mode || !isContinued;
     const empty = { parents: [], merge: undefined };

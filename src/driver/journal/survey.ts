@@ -146,7 +146,7 @@ export class Scanner {
     const end = bytes ?? scan.bytes;
     // ⚑ base-counts-when-complete
     if (scan.baseEndAt <= end) return "usable";
-    // Writes were acknowledged without a journal from here on.
+    // From this segment on, writes were acknowledged without being journaled.
     if (header.mode === "off") return "broken";
     if (header.needsBase || scan.tablesAt > end) return "unfinished";
     for (const parent of header.parents) {

@@ -66,7 +66,7 @@ export class MemoryDriver {
   #checkedAt: Instant = longAgo;
   #allowance = 1;
   #fixedFill = 0;
-  /** Whether some shards may only fill a part of their shares. */
+  /** Whether any shard is limited to a fraction of its share. */
   #areLimited = false;
 
   constructor(options: MemoryDriverOptions, drivers: ReadonlyMap<ShardId, ShardDriver>) {

@@ -203,7 +203,7 @@ function shardsOf({ stores }: Link): string {
 function isWorthReporting({ account, sent }: Link): boolean {
   const min = account.terms.capacity * reportThreshold;
   if (account.wanted > sent.wanted || (sent.room < 0 && account.room >= 0)) return true;
-  // The attempts of a waiting write count too, although they have evicted nothing.
+  // Attempts by a waiting write also count, although they have evicted nothing.
   if (account.wanted === 0 && account.evicted - sent.evicted > min) return true;
   return Math.abs(account.grown - sent.grown) > Math.max(min, Math.min(8 * min, sent.room / 4));
 }

@@ -12,8 +12,8 @@ import { type Grant, type Report, repeatMs, unresponsiveMs } from "./messages.js
 /** Milliseconds for which a primary counts as evicting. */
 const evictingMs = 1000;
 /**
- * A limit that moves by less than this fraction of the memory, or a quarter of its room, is not
- * sent.
+ * A limit that moves by less than this fraction of the memory, or a quarter of the remaining grant,
+ * is not sent.
  */
 const reportThreshold = 1 / 1024;
 
@@ -159,7 +159,7 @@ function isDue(
   const { sent, report } = claim;
   if (claim.isResponseDue || sent === undefined) return true;
   if (paused.join() !== sent.paused.join() || rejected.join() !== sent.rejected.join()) return true;
-  // One push at a time, so that confirmations can catch up.
+  // Keep one unsolicited grant in flight at a time, so that confirmations can catch up.
   if (claim.requestedAt !== undefined) return now - claim.sentAt >= repeatMs;
   const reported = sent.terms;
   if (reported.isFull !== terms.isFull || reported.evictsFixed !== terms.evictsFixed) return true;

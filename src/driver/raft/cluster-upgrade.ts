@@ -1,5 +1,5 @@
-// Upgrades of the cluster version on one node: finds nodes that do not support the next version, by
-// this node's own connections, and raises the version while this node leads.
+// Cluster version upgrades. Uses this node's connections to find peers that do not support the next
+// version, and raises the version if this node is the leader.
 
 import type { Instant } from "../../base/time.js";
 import type { Command, CommandResult, RaiseVersion } from "../../control/commands/command.js";
@@ -54,7 +54,7 @@ export class ClusterUpgrade {
     return this.#upgrades?.firstVersion(this.#facts(), now);
   }
 
-  /** The command that raises the version, if it is due and this node leads. */
+  /** The command that raises the version, if it is due and this node is the leader. */
   due(now: Instant): RaiseVersion | undefined {
     return this.#upgrades?.check(this.#facts(), now);
   }

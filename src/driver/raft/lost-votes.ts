@@ -23,7 +23,7 @@ export class LostVotes {
     this.#options = options;
   }
 
-  /** The voters whose vote is lost. */
+  /** The voters that cannot vote. */
   in({ nodes }: ControlState): readonly NodeId[] {
     const { self, voters } = this.#options;
     const storeOf = (id: NodeId) => (id === self.id ? self.storeId : nodes.get(id)?.storeId);

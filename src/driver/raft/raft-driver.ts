@@ -63,7 +63,7 @@ export type CompactionPolicy = {
 
 /**
  * The messages allowed to nodes that cannot read this log: only responses, which report existing
- * state. Others would lead to entries, or to a leader, that such a node cannot follow.
+ * state. Others would lead to entries, or to a leader, that such a node cannot support.
  */
 const versionSafeKinds: ReadonlySet<MessageKind> = new Set([
   "voteReply",
@@ -164,7 +164,9 @@ export class RaftDriver {
     return result;
   }
 
-  /** Starts a ReadIndex round. `done` gets the index, or undefined when this node does not lead. */
+  /**
+   * Starts a ReadIndex round. `done` gets the index, or undefined when this node is not the leader.
+   */
   readIndex(done: (index: LogIndex | undefined) => void): void {
     const token = ++this.#lastReadToken;
     this.#reads.set(token, done);

@@ -1,6 +1,6 @@
-// Submits a command to the Raft log from any node. If this node leads, it proposes the command,
-// otherwise it asks the leader, repeatedly until the deadline. Retries are safe, because admin
-// requests have an identity, and all others a compare-and-set.
+// Submits a command to the Raft log from any node. If this node is the leader, it proposes the
+// command, otherwise it asks the leader, repeatedly until the deadline. Retries are safe, because
+// admin requests have an identity, and all others a compare-and-set.
 
 import { Reader, Writer } from "../../base/binary.js";
 import { after, earlier, type Instant } from "../../base/time.js";

@@ -138,7 +138,7 @@ export class VoterChanges {
   /** Replaces or removes voters that will not return, one at a time. */
   #replaceGone(state: ControlState, now: Instant): boolean {
     const { clusterVersion, settings } = state;
-    // Preserve operators' decisions.
+    // Do not override manual voter management.
     if (clusterVersion < returnsVersion || settings.autoVoters !== true) return false;
     const { raft, self } = this.#options;
     const status = raft.status();

@@ -44,7 +44,7 @@ export class ConfigLog {
   }
 
   /**
-   * The records that the shard lacks. They must be logged at once.
+   * Returns the config records that the shard lacks, which must be logged immediately.
    * @param latest a precomputed difference, which avoids comparing all namespaces
    */
   take(

@@ -87,10 +87,7 @@ export class IncomingFrames {
     this.#resume(driver);
   }
 
-  /**
-   * Most messages leave nothing to do. An idle replica must be checked again before it counts as
-   * idle.
-   */
+  /** Most messages have no effects, but an idle replica must be rechecked after receiving one. */
   #resume(driver: ShardDriver): void {
     if (driver.replica.isAckAwaited) this.#parts.drain(driver);
     else if (driver.skipsTicks || driver.replica.isBusy) this.#parts.drainSoon(driver);

@@ -112,7 +112,7 @@ export class LockGuard {
     }
   }
 
-  /** The former primary may grant a lock until its lease ends. */
+  /** The former primary may grant locks until its lease expires. */
   #endOf(since: Epoch, ttlMs: number, now: Instant): Instant {
     const { settings } = this.#options.state();
     // ⚑ lock-wait-outlasts-ttl

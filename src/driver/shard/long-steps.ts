@@ -234,7 +234,7 @@ export class LongSteps {
       this.#advanceSoon();
       return;
     }
-    // Otherwise the two lanes could take turns at blocking one write.
+    // Otherwise read-only and writing operations could alternate and starve a write.
     if (this.#lanes.some(({ running }) => running?.starvesWrite)) return;
     for (const lane of this.#lanes) {
       const [next] = lane.running === undefined ? lane.queued.take(undefined, 1) : [];

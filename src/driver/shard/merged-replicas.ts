@@ -36,7 +36,7 @@ export function localMergesOf(
   return shards.flatMap((shard) => {
     const { merge } = shard;
     if (merge?.epoch !== shard.coldEpoch || !hasMember(holdersOf(shard), self)) return [];
-    // A process that has missed a split, too, was in no in-sync set.
+    // A process that also missed a split cannot have been in sync.
     if (!merge.parts.every(({ slots }) => isWithin(slots, shard.slots))) return [];
     const parts = merge.parts.flatMap((part) => {
       const replicas = replaced.filter(({ record }) => record?.slots.lo === part.slots.lo);

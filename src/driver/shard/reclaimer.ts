@@ -50,7 +50,8 @@ export class Reclaimer {
   /** The index of the replica to check next. */
   #next = 0;
   /**
-   * Replicas to check before the next tick. Items that expire together are usually in all replicas.
+   * The number of replicas left to check before the next tick. Mass expiry usually affects all of
+   * them.
    */
   #left = 0;
   #isIdle = false;

@@ -51,7 +51,7 @@ export class RetainedResults {
   }
 
   expire(now: Instant): void {
-    // Every shard calls it in the same tick.
+    // Every shard calls this on each tick, so run only once.
     if (now === this.#expiredAt) return;
     this.#expiredAt = now;
     for (const client of this.#results.keys()) this.#drop(client, (one) => one.deadline <= now);

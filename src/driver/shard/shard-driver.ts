@@ -127,7 +127,8 @@ export class ShardDriver {
     const mayServe = (): boolean => this.mayServe();
     const append = (records: readonly DataRecord[], now: Instant): Sequence =>
       this.#append(records, now);
-    // Never spread it first: V8 would give each shard's options a hidden class of their own.
+    // Never spread this first in an object: V8 would give each shard's options its own hidden
+    // class.
     const shared = { store, replica, mayServe, append };
     this.uses = new KeyUses(hotKeys, store);
     this.#requirements = new ReplicaRequirements({ store, replica, settings, regionOf });

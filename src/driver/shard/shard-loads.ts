@@ -98,9 +98,7 @@ const tickMs = 25;
 /** Milliseconds of a caller's time reserved for the response that the load is still running. */
 const responseMs = 50;
 
-/**
- * A single lease may end without a value for many reasons. This many in a row indicate a problem.
- */
+/** The number of consecutive leases that must end without a value to indicate a problem. */
 const unfilledMin = 2;
 /** The count assumed for a value that can never be stored: sixteen callers then load at once. */
 const unfilledCertain = unfilledMin + 2;

@@ -117,7 +117,9 @@ export class ShardTable {
   readonly #reclaimer: Reclaimer;
   readonly #reports: ReplicaReports;
   readonly #logMemory: LogMemory;
-  /** Replicas still to be read from the disk, with their shards' epochs, and those being read. */
+  /**
+   * Replicas awaiting restore from the checkpoint, with their shards' epochs, and those being read.
+   */
   #awaited = new Map<ShardId, Epoch>();
   readonly #reading = new Set<ShardId>();
   /** The namespaces as they were before the config changes that are not yet logged. */

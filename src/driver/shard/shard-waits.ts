@@ -58,7 +58,7 @@ export class ShardWaits {
   #isServing = false;
   /** The waiter that is being retried. It keeps its place if it has to keep waiting. */
   #retrying: Waiting | undefined;
-  /** The last call that had to wait. */
+  /** The most recently blocked call. */
   #latest: Waiting | undefined;
   #now: Instant = longAgo;
 
@@ -207,7 +207,10 @@ export class ShardWaits {
     }
   }
 
-  /** Whether a waiter is queued behind one that began to wait at that time, or has returned. */
+  /**
+   * Whether a waiter is queued behind one that began to wait at that time, or that is being
+   * retried.
+   */
   #isBehind(other: Waiting | undefined, since: Instant): boolean {
     if (other === undefined) return false;
     return this.#retrying === undefined ? other.since > since : other.since >= since;

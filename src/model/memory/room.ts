@@ -51,7 +51,8 @@ export const roomTerms = struct({
   /** The largest write for which evictions could make room. */
   largestWrite: counter(),
   /**
-   * A write of at least this size evicts if it lacks room. A smaller one waits for the next grant.
+   * A write of at least this size evicts if it exceeds the grant. A smaller one waits for the next
+   * grant.
    */
   evictsFrom: counter(),
   /** Whether the node is full: all writes evict, and usage above the grant must be evicted. */
@@ -87,7 +88,7 @@ export class RoomAccount {
   pinned = 0;
   /** The bytes evicted to stay within this grant. */
   evicted = 0;
-  /** The room that the largest waiting write needs. */
+  /** The size of the largest waiting write. */
   wanted = 0;
   /** Bytes to evict although they were granted: free memory is too fragmented, or still in use. */
   shortBy = 0;

@@ -38,7 +38,7 @@ const handOverPauseMs: Duration = 1000;
 
 type ReleaseItem = ReleaseRequest["items"][number];
 
-/** The result of checking all shards. */
+/** The actions found by one pass over all shards. */
 type Findings = {
   /** Grouped by reason. */
   readonly begin: Map<string, BeginHandOver["items"][number][]>;

@@ -10,7 +10,7 @@ const nodesPerMove = 4;
 /** A move is followed by a pause of its own duration, up to this limit. */
 const pauseMsMax: Duration = 250;
 
-/** The pace of the moves during one leader term. */
+/** Paces moves for one leader term. */
 export class MovePace {
   readonly #pace = new Pace();
 

@@ -22,7 +22,7 @@ const cooldownMs: Duration = 5000;
 
 const topic = "newcomers";
 
-/** The newcomers during one leader term. */
+/** Rebalances onto new nodes for one leader term. */
 export class Newcomers {
   #liveSince: ReadonlyMap<Incarnation, Instant> = new Map();
 
@@ -87,7 +87,8 @@ function mayHaveDefaultLayout(shards: readonly Shard[]): boolean {
 }
 
 /**
- * One round: a shard moves one replica in each, so a cluster that more than doubles needs several.
+ * Plans one round, which moves at most one replica per shard. A cluster that more than doubles
+ * needs several.
  */
 function rebalanceOnto(
   newcomers: readonly RosterEntry[],

@@ -120,7 +120,9 @@ function placementAfter(
   return { holders: [...rest, ...stays, move.to.node], primary: leads ? move.to.node : primary };
 }
 
-/** A shard has one move at a time. Other sites move what is left in the next rebalance. */
+/**
+ * A shard has one move at a time, so conflicting moves of other sites wait for the next rebalance.
+ */
 function merged(moves: readonly PlannedMove[]): readonly PlannedMove[] {
   const byShard = new Map(moves.toReversed().map((move) => [move.shard, move]));
   return [...byShard.values()].sort((a, b) => a.shard - b.shard);
@@ -219,7 +221,7 @@ class PlacementDraft {
     return undefined;
   }
 
-  /** The nodes that would have to receive more replicas than they have. */
+  /** The nodes with less than half their share of replicas. */
   underloaded(): readonly NodeId[] {
     return this.#nodes
       .filter((node) => Math.ceil(this.#share("copy", node)) > 2 * this.#of("copy", node.id))

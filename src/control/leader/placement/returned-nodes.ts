@@ -72,7 +72,7 @@ function fill(node: NodeId, state: ControlState, proposals: ProposalTracker): bo
 
 /**
  * Whether every shard has all its replicas: missing replicas are restored first. Shards that cannot
- * get theirs for lack of room do not count.
+ * get theirs for lack of memory do not count.
  */
 export function isQuiet({ state, roster, slow }: LeaderView, proposals: ProposalTracker): boolean {
   const replicaCount = Math.min(state.settings.copies, roster.active.length);

@@ -9,7 +9,7 @@ import type { PlanTime } from "../plan-time.js";
 /** Longer than most transfers take. While a slower one continues, others may start. */
 const slowMs: Duration = 30_000;
 
-/** How long the shards' joining replicas have been joining, during one leader term. */
+/** Tracks how long replicas have been joining, for one leader term. */
 export class SlowJoins {
   readonly #since = new Map<ShardId, { readonly who: string; readonly at: Instant }>();
 
