@@ -144,7 +144,7 @@ export function checkEpochs(
       drops.map(() => begin),
     );
     countCheck("async");
-    const verdict = checkLinearizable(fromAnywhere(model), events);
+    const verdict = checkLinearizable(withUnknownStart(model), events);
     if (verdict.kind === "linearizable") continue;
     const lines = ours.slice(0, 50).map(operationText).join("\n");
     throw new Violation("async", `epoch ${epoch} is ${verdict.kind}:\n${lines}`);
@@ -157,7 +157,7 @@ function asUnknown(operation: Operation): Operation {
 }
 
 /** The model, starting in an unknown state. */
-function fromAnywhere(model: Model<string, KeyEvent>): Model<string, KeyEvent> {
+function withUnknownStart(model: Model<string, KeyEvent>): Model<string, KeyEvent> {
   return {
     initial: unknownState,
     text: model.text,

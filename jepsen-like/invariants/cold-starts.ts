@@ -78,7 +78,7 @@ function isRegionLost(cluster: SimCluster, { inSync }: Shard, { nodes }: Control
 }
 
 /** The maximum wall clock skew between machines. */
-const wallsApartMs = 60_000;
+const wallSkewMsMax = 60_000;
 
 function checkShard(cluster: SimCluster, shard: Shard, before: ControlState): void {
   const { settings } = before;
@@ -90,7 +90,7 @@ function checkShard(cluster: SimCluster, shard: Shard, before: ControlState): vo
     if (record?.incarnation !== incarnation || record.state === "GONE" || record.drained)
       return false;
     return (
-      wall - (record.leftAt ?? Number.NEGATIVE_INFINITY) < settings.returnWaitMs - wallsApartMs
+      wall - (record.leftAt ?? Number.NEGATIVE_INFINITY) < settings.returnWaitMs - wallSkewMsMax
     );
   });
   if (awaited !== undefined) {

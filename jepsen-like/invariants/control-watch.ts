@@ -38,7 +38,7 @@ export class ControlWatch {
     const before = seen?.boots === node.boots ? seen.state : undefined;
     if (state === before) return;
     this.#seen.set(node.id, { boots: node.boots, state });
-    this.#requireSpoken(node);
+    this.#requireSupportedVersion(node);
     if (before !== undefined) this.#requireStep(node.id, before, state);
     this.#checkHash(node.id, state);
     this.#note(state);
@@ -56,7 +56,7 @@ export class ControlWatch {
   }
 
   /** A release that cannot read an entry would skip it and compute another state. */
-  #requireSpoken({ id, running }: SimNode): void {
+  #requireSupportedVersion({ id, running }: SimNode): void {
     const spoken = running?.driver.options.ports.transport.factsOf(id)?.versions;
     const version = running?.driver.state.clusterVersion ?? 0;
     if (spoken === undefined || version <= spoken.newest) return;

@@ -156,7 +156,7 @@ export class RecordLedger {
     if (!insync || record.lostAt === 0) return;
     const loss = ledger.epochs.find(({ epoch }) => epoch === record.lostAt);
     const born = this.#epochOf(ledger, sequence);
-    demand(loss !== undefined && gaveAllUp(loss, born), "I10", () => {
+    demand(loss !== undefined && discardedEpoch(loss, born), "I10", () => {
       return `shard ${shard}: ${record.name} at ${sequence} acked after epoch ${record.lostAt}`;
     });
   }
@@ -261,7 +261,7 @@ function boundsOf(epochs: readonly EpochStart[], start: EpochStart): Map<number,
 }
 
 /** Whether the Raft log records that all data of epoch `born` was discarded. */
-function gaveAllUp({ beginning, coldAt, staleAt = 0 }: EpochStart, born: number): boolean {
+function discardedEpoch({ beginning, coldAt, staleAt = 0 }: EpochStart, born: number): boolean {
   return beginning === "cold" || coldAt > born || staleAt > born;
 }
 
@@ -269,7 +269,7 @@ function giveUp(ledger: ShardLedger, record: LedgerRecord, start: EpochStart, bo
   const { shard, epoch, inherited } = start;
   record.lostAt = epoch;
   if (record.identity !== "") ledger.identities.delete(record.identity);
-  demand(record.acked !== "insync" || gaveAllUp(start, born), "I10", () => {
+  demand(record.acked !== "insync" || discardedEpoch(start, born), "I10", () => {
     const what = `${record.kind} ${record.name} at ${record.sequence}`;
     return `shard ${shard}: ${what} was acked in-sync; epoch ${epoch} began at ${inherited}`;
   });

@@ -6,7 +6,7 @@ import type { Mutant } from "./mutant.js";
 export const memoryMutants: readonly Mutant[] = [
   {
     name: "reads-stay-where-they-are-answered",
-    rule: "§C2 replicas tell each other a sample of their reads",
+    rule: "§C2 replicas exchange samples of their reads",
     at: "reads-are-shared",
     change: dropped,
     scenarios: ["hot-items-after-failover"],
@@ -14,7 +14,7 @@ export const memoryMutants: readonly Mutant[] = [
   },
   {
     name: "write-ignores-room",
-    rule: "§C2 a write fits the room on every node of its shard",
+    rule: "§C2 a write must fit in memory on every node of its shard",
     at: "write-needs-room",
     change: alwaysTrue,
     scenarios: ["grant-is-not-heard"],
@@ -85,7 +85,7 @@ export const memoryMutants: readonly Mutant[] = [
   },
   {
     name: "replica-is-filled-at-once",
-    rule: "§C2 a replica is filled once its node has room",
+    rule: "§C2 a replica starts to sync only once its node has enough memory",
     at: "room-before-filling",
     change: valued("true"),
     test: "test/cache/budget/room-plan.test.ts",

@@ -179,7 +179,7 @@ export const raftMutants: readonly Mutant[] = [
   },
   {
     name: "doubted-voter-votes",
-    rule: "§2 one process a name",
+    rule: "§2 one process per node id",
     at: "doubted-voter-is-silent",
     change: valued("false"),
     scenarios: ["namesake-does-not-vote"],
@@ -187,7 +187,7 @@ export const raftMutants: readonly Mutant[] = [
   },
   {
     name: "namesake-is-not-asked",
-    rule: "§2 one process a name",
+    rule: "§2 one process per node id",
     at: "silent-namesake-goes",
     change: alwaysTrue,
     scenarios: ["namesake-copied-files"],
@@ -195,14 +195,14 @@ export const raftMutants: readonly Mutant[] = [
   },
   {
     name: "refused-by-anybody",
-    rule: "§2 one process a name",
+    rule: "§2 one process per node id",
     at: "refused-by-a-lease",
     change: dropped,
     test: "test/driver/duplicate-node-id.test.ts",
   },
   {
     name: "living-process-displaced",
-    rule: "§2 one process a name",
+    rule: "§2 one process per node id",
     at: "living-process-stays",
     change: alwaysTrue,
     scenarios: ["namesake-behind-another-node"],
@@ -210,7 +210,7 @@ export const raftMutants: readonly Mutant[] = [
   },
   {
     name: "copied-advertise-displaces",
-    rule: "§2 one process a name",
+    rule: "§2 one process per node id",
     at: "earlier-one-stood-there",
     change: valued("true"),
     test: "test/driver/duplicate-node-id.test.ts",

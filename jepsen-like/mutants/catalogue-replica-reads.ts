@@ -6,7 +6,7 @@ import type { Mutant } from "./mutant.js";
 export const replicaReadMutants: readonly Mutant[] = [
   {
     name: "bounded-read-of-any-age",
-    rule: "§9 after the read, the age of the proof is looked at",
+    rule: "§9 the age of the freshness proof is checked after the read",
     at: "age-is-bounded",
     change: without(2, { of: 2 }),
     scenarios: ["bounded-read-age"],
@@ -14,7 +14,7 @@ export const replicaReadMutants: readonly Mutant[] = [
   },
   {
     name: "bounded-age-from-the-answer",
-    rule: "§9 the age counts from before the copy asked",
+    rule: "§9 staleness is measured from before the replica's request",
     at: "age-from-question",
     change: replaced("requestedAt", "this.#readClocks()"),
     scenarios: ["bounded-read-asked-before"],
@@ -22,7 +22,7 @@ export const replicaReadMutants: readonly Mutant[] = [
   },
   {
     name: "proof-of-what-is-not-there",
-    rule: "§13 only a copy that has the primary's position is as new as the answer",
+    rule: "§13 a freshness proof applies only once the replica reaches the primary's position",
     at: "proof-is-reached",
     change: without(2, { of: 2 }),
     scenarios: ["bounded-read-behind"],
@@ -30,7 +30,7 @@ export const replicaReadMutants: readonly Mutant[] = [
   },
   {
     name: "position-read-before-the-question",
-    rule: "§13 the positions are read after the question came",
+    rule: "§13 positions are read after the request arrives",
     at: "age-answer-in-one-turn",
     change: valued(
       `led.map((shard) => {
@@ -43,7 +43,7 @@ export const replicaReadMutants: readonly Mutant[] = [
   },
   {
     name: "age-by-one-clock",
-    rule: "§13 the age counts on both clocks of the copy",
+    rule: "§13 staleness is measured on both the monotonic and the wall clock",
     at: "age-by-both-clocks",
     change: valued("present.now - requestedAt.now"),
     scenarios: ["bounded-read-asleep"],
@@ -51,7 +51,7 @@ export const replicaReadMutants: readonly Mutant[] = [
   },
   {
     name: "end-of-service-in-silence",
-    rule: "§13 a node that no longer leads a shard says so to whoever still believes it",
+    rule: "§13 a former primary reports that it no longer serves the shard",
     at: "end-of-service-is-told",
     change: alwaysFalse,
     scenarios: ["bounded-read-left-behind"],
@@ -59,7 +59,7 @@ export const replicaReadMutants: readonly Mutant[] = [
   },
   {
     name: "own-past-from-a-copy",
-    rule: "§13 a client never reads its own past from a copy",
+    rule: "§13 replica reads preserve read-your-writes consistency",
     at: "own-writes-are-read",
     change: valued("true"),
     scenarios: ["copy-read-own-write"],
@@ -67,7 +67,7 @@ export const replicaReadMutants: readonly Mutant[] = [
   },
   {
     name: "position-without-lease",
-    rule: "§9 a primary says how far it is, then checks its lease",
+    rule: "§9 a primary reads its position, then checks its lease",
     at: "position-needs-lease",
     change: whenTrueOnly,
     scenarios: ["bounded-read-deposed"],
@@ -75,7 +75,7 @@ export const replicaReadMutants: readonly Mutant[] = [
   },
   {
     name: "session-read-behind",
-    rule: "§9 a copy behind a session's token does not answer it",
+    rule: "§9 a replica behind a session's token does not serve the read",
     at: "session-reads-own-writes",
     change: whenTrueOnly,
     scenarios: ["session-read-own-write"],
@@ -83,7 +83,7 @@ export const replicaReadMutants: readonly Mutant[] = [
   },
   {
     name: "lost-write-in-silence",
-    rule: "§9 a session whose write was lost is told so, never older data in silence",
+    rule: "§9 a session whose write was lost gets an error instead of older data",
     at: "lost-needs-lease",
     change: alwaysFalse,
     scenarios: ["session-write-lost"],
@@ -91,7 +91,7 @@ export const replicaReadMutants: readonly Mutant[] = [
   },
   {
     name: "later-write-hides-a-lost-one",
-    rule: "§9 a session is told of a lost write also when it has written since",
+    rule: "§9 a lost write is reported even if the session has written since",
     at: "each-loss-is-known",
     change: valued("[]"),
     scenarios: ["session-write-after-lost"],
@@ -99,7 +99,7 @@ export const replicaReadMutants: readonly Mutant[] = [
   },
   {
     name: "deposed-calls-a-write-lost",
-    rule: "§9 only a primary with a lease may say that a write is lost",
+    rule: "§9 only a primary with a lease may report that a write is lost",
     at: "lost-needs-lease",
     change: without(2, { of: 2 }),
     scenarios: ["session-lost-by-deposed"],

@@ -26,7 +26,7 @@ const inSyncSet: readonly Mutant[] = [
   },
   {
     name: "in-sync-addition-before-caught-up",
-    rule: "§5 in-sync set: a copy is proposed once it acked what was last when it began to count",
+    rule: "§5 in-sync set: a candidate is proposed once it acked all earlier records",
     at: "in-sync-when-caught-up",
     change: replaced("requiredSequence", "0"),
     scenarios: ["replication-addition-behind"],
@@ -34,7 +34,7 @@ const inSyncSet: readonly Mutant[] = [
   },
   {
     name: "in-sync-candidate-not-counted",
-    rule: "§5 in-sync set: a copy counts as needed before it is proposed",
+    rule: "§5 in-sync set: acks wait for a candidate before it is proposed",
     at: "in-sync-candidate-counts",
     change: valued("this.mayBePromoted(member) ? ackedBy(member) : min"),
     scenarios: ["replication-addition-gap"],
@@ -50,7 +50,7 @@ const inSyncSet: readonly Mutant[] = [
   },
   {
     name: "in-sync-shrink-while-deaf",
-    rule: "§5 in-sync set: only a primary that is confirmed itself goes on without a copy",
+    rule: "§5 in-sync set: only a primary with a confirmed lease removes a replica",
     at: "in-sync-kept-while-deaf",
     change: alwaysFalse,
     scenarios: ["replication-deaf-shrink"],
@@ -77,7 +77,7 @@ const acknowledgements: readonly Mutant[] = [
   },
   {
     name: "read-without-its-dependency",
-    rule: "§5 dependencies: a reply leaves when what it reveals is acked",
+    rule: "§5 dependencies: a reply is sent once the records that it reveals are acked",
     at: "read-waits-for-copies",
     change: valued("0"),
     scenarios: ["replication-unacked-write"],
@@ -93,7 +93,7 @@ const acknowledgements: readonly Mutant[] = [
   },
   {
     name: "repetition-without-its-dependency",
-    rule: "§5 dependencies: the record behind a deduplicated answer counts too",
+    rule: "§5 dependencies: the record behind a deduplicated reply counts too",
     at: "repetition-waits-for-copies",
     change: valued("0"),
     scenarios: ["replication-unacked-write"],
@@ -152,7 +152,7 @@ const acknowledgements: readonly Mutant[] = [
 const rewind: readonly Mutant[] = [
   {
     name: "rewind-destroys-first",
-    rule: "§6.5 rewind: throws nothing away before the switch",
+    rule: "§6.5 rewind: discards nothing before the switch",
     at: "rewind-is-staged",
     change: followedBy(
       `data.truncateAfter(common);
@@ -163,7 +163,7 @@ const rewind: readonly Mutant[] = [
   },
   {
     name: "rewind-switches-before-the-horizon",
-    rule: "§6.5 rewind: switches at H, the highest sequence at which an answer was read",
+    rule: "§6.5 rewind: switches at H, the highest sequence at which a response was read",
     at: "rewind-past-horizon",
     change: without(2, { of: 2 }),
     scenarios: ["replication-rewind-horizon"],
@@ -171,7 +171,7 @@ const rewind: readonly Mutant[] = [
   },
   {
     name: "rewind-keeps-its-tables",
-    rule: "§6.5 rewind: fetches all state that no key names",
+    rule: "§6.5 rewind: fetches all state that is not tied to a key",
     at: "rewind-takes-tables",
     change: dropped,
     scenarios: ["replication-lost-suffix"],
@@ -211,42 +211,42 @@ const rewind: readonly Mutant[] = [
   },
   {
     name: "inherited-taken-for-lost",
-    rule: "§6.6 only what the new epoch did not inherit is lost to a session",
+    rule: "§6.6 a session loses only the writes that the new epoch did not inherit",
     at: "inherited-is-not-lost",
     change: replaced("> next.inherited", ">= next.inherited"),
     test: "test/replication/lineage.test.ts",
   },
   {
     name: "inherited-window-without-floor",
-    rule: "§5 a copy is fed from the log only if nothing is missing between",
+    rule: "§5 a replica catches up from the log only if there is no gap",
     at: "inherited-window-has-a-floor",
     change: replaced("first === other.#start ? other.floor", "true ? other.floor"),
     test: "test/replication/replication-log.test.ts",
   },
   {
     name: "drop-of-a-copy-that-joined-anew",
-    rule: "§6.5 a primary does without a copy only under the record that the leader saw",
+    rule: "§6.5 a primary drops a replica only under the shard record that the leader saw",
     at: "drop-as-meant",
     change: replaced("record?.configVersion === configVersion", "true"),
     test: "test/driver/shard/leader-requests.test.ts",
   },
   {
     name: "memory-of-the-last-copy-only",
-    rule: "C2 a shard fills no more than the process with the least memory allows",
+    rule: "C2 a shard's size is limited by the replica with the least memory",
     at: "least-memory-counts",
     change: replaced("Math.min(min, this.#peers.get(node) ?? 1)", "this.#peers.get(node) ?? 1"),
     test: "test/driver/allowances.test.ts",
   },
   {
     name: "sweep-above-acked",
-    rule: "§5 a copy frees only what was killed at or below ackedSequence",
+    rule: "§5 a replica frees only items invalidated at or below ackedSequence",
     at: "sweep-below-acked",
     change: replaced("sweep(this.sweepable", "sweep(this.last"),
     test: "test/replication/rewind.test.ts",
   },
   {
     name: "inherited-readable-at-once",
-    rule: "§5 what was inherited is un-acked until every in-sync member acked EPOCH",
+    rule: "§5 inherited records are unacked until every in-sync member acked EPOCH",
     at: "epoch-begins-higher",
     change: followedBy("this.#acked = data.last;"),
     scenarios: ["replication-inherited-unacked"],
@@ -287,7 +287,7 @@ const replicas: readonly Mutant[] = [
   },
   {
     name: "shard-time-not-carried",
-    rule: "§5 shard time rides on every message; a new primary goes on from its estimate",
+    rule: "§5 every message carries shard time; a new primary continues from its estimate",
     at: "shard-time-is-primarys",
     change: replaced("this.#base = time;", "if (this.#at !== undefined) return;"),
     scenarios: ["replication-shard-time-behind"],
@@ -295,7 +295,7 @@ const replicas: readonly Mutant[] = [
   },
   {
     name: "shard-time-stays-ahead",
-    rule: "§5 a copy follows the present primary's time, also where it is behind",
+    rule: "§5 a replica adopts the current primary's time, even if it is earlier",
     at: "shard-time-is-primarys",
     change: precededBy("if (time < this.#estimate(now)) return;"),
     scenarios: ["replication-shard-time-ahead"],
@@ -303,7 +303,7 @@ const replicas: readonly Mutant[] = [
   },
   {
     name: "tag-stamps-not-in-tables",
-    rule: "§6.5 a copy's tables carry the tag stamps",
+    rule: "§6.5 a replica's tables carry the tag stamps",
     at: "tables-tag-stamps",
     change: replaced("numbers.get(id)", "undefined"),
     scenarios: ["replication-tables-caught-up"],
@@ -311,7 +311,7 @@ const replicas: readonly Mutant[] = [
   },
   {
     name: "namespace-stamp-not-in-tables",
-    rule: "§6.5 a copy's tables carry the namespaces' stamps",
+    rule: "§6.5 a replica's tables carry the namespaces' stamps",
     at: "tables-namespace-stamps",
     change: replaced("all: stamp", "all: { ...stamp, write: (to) => to.varint(0) }"),
     scenarios: ["replication-tables-caught-up"],
@@ -319,21 +319,21 @@ const replicas: readonly Mutant[] = [
   },
   {
     name: "tables-of-two-exports-mixed",
-    rule: "§7 a copy's tables are of one moment",
+    rule: "§7 a replica's tables come from a single export",
     at: "tables-of-one-export",
     change: without(1, { of: 4 }),
     test: "test/replication/catch-up.test.ts",
   },
   {
     name: "table-parts-out-of-order",
-    rule: "§7 a copy's tables have all their parts",
+    rule: "§7 a replica's tables have all their parts",
     at: "tables-of-one-export",
     change: without(3, { of: 4 }),
     test: "test/replication/catch-up.test.ts",
   },
   {
     name: "key-stamps-not-in-tables",
-    rule: "§6.5 a copy's tables carry the stamps of deletes",
+    rule: "§6.5 a replica's tables carry the stamps of deletes",
     at: "tables-key-stamps",
     change: replaced("keyStamps.entries()", "[]"),
     scenarios: ["replication-tables-caught-up"],
@@ -352,7 +352,7 @@ const replicas: readonly Mutant[] = [
 const tags: readonly Mutant[] = [
   {
     name: "tag-forgotten-before-its-items",
-    rule: "C3 an invalidation is remembered as long as anything is here that it killed",
+    rule: "C3 an invalidation is retained while any item that it covers is stored",
     at: "freed-by-a-whole-pass",
     change: whenTrueOnly,
     scenarios: ["tags-forgotten-kill"],
@@ -360,7 +360,7 @@ const tags: readonly Mutant[] = [
   },
   {
     name: "load-before-forgotten-tags",
-    rule: "C3 a load that began before an invalidation that was forgotten comes too late",
+    rule: "C3 a load that began before a pruned invalidation is rejected",
     at: "late-for-forgotten-tags",
     change: dropped,
     scenarios: ["tags-forgotten-load"],
@@ -368,7 +368,7 @@ const tags: readonly Mutant[] = [
   },
   {
     name: "forgotten-tags-not-in-tables",
-    rule: "§6.5 a copy's tables tell from when on they know all tags",
+    rule: "§6.5 a replica's tables carry the floor below which tag stamps were pruned",
     at: "tables-forgotten-tags",
     change: replaced("stamp", "{ ...stamp, write: (to) => to.varint(0) }"),
     scenarios: ["tags-forgotten-load"],
@@ -376,7 +376,7 @@ const tags: readonly Mutant[] = [
   },
   {
     name: "rewind-keeps-lost-invalidations",
-    rule: "§6.5 a copy that rewinds forgets what only the lost records invalidated",
+    rule: "§6.5 a rewind undoes the invalidations of lost records",
     at: "rewind-takes-back-tags",
     change: dropped,
     scenarios: ["tags-taken-back"],
@@ -384,7 +384,7 @@ const tags: readonly Mutant[] = [
   },
   {
     name: "rewind-forgets-earlier-invalidations",
-    rule: "§6.5 a copy that rewinds knows again what was invalidated before the lost records",
+    rule: "§6.5 a rewind restores the invalidations that preceded the lost records",
     at: "earlier-stamp-restored",
     change: replaced("before", "0"),
     scenarios: ["tags-taken-back"],
@@ -392,7 +392,7 @@ const tags: readonly Mutant[] = [
   },
   {
     name: "rewind-knows-what-it-forgot",
-    rule: "§6.5 after a rewind a copy still knows what it has forgotten",
+    rule: "§6.5 a rewind preserves the floor of pruned invalidations",
     at: "forgotten-by-both",
     change: valued("0"),
     scenarios: ["tags-taken-back"],
@@ -400,14 +400,14 @@ const tags: readonly Mutant[] = [
   },
   {
     name: "survivors-of-lost-records",
-    rule: "§6.5 after a rewind, items are checked anew against what was invalidated",
+    rule: "§6.5 after a rewind, items are rechecked against invalidations",
     at: "survivors-checked-anew",
     change: dropped,
     test: "test/cache/tags/tags.test.ts",
   },
   {
     name: "lost-records-taken-for-acked",
-    rule: "§5 a copy frees only what was killed by records that others have, too",
+    rule: "§5 a replica frees only items invalidated by replicated records",
     at: "acked-of-this-lineage",
     change: alwaysTrue,
     test: "test/replication/rewind.test.ts",
@@ -422,7 +422,7 @@ export const replicationMutants: readonly Mutant[] = [
   ...tags,
   {
     name: "copies-memory-ignored",
-    rule: "§8 budgets: copies keep up with their shards on nodes that are short of memory",
+    rule: "§8 budgets: replicas keep up with their shards on nodes that are short of memory",
     at: "memory-of-copies",
     change: dropped,
     scenarios: ["one-old-node-short-of-memory"],

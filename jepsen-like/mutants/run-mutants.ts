@@ -83,7 +83,7 @@ const noVerdict = { killed: false, seeds: 0, by: "", where: "" };
 
 async function kill(mutant: ScenarioMutant, file: MutatedFile, tree: CompiledTree): Promise<Fate> {
   const copy = tree.mutated(file);
-  const verdict = await judgeIn(copy, trialsOf(mutant));
+  const verdict = await runTrialsIn(copy, trialsOf(mutant));
   tree.forget(copy);
   if (typeof verdict === "string") return { ...noVerdict, message: verdict };
   const { runs: seeds, killer } = verdict;
@@ -128,7 +128,7 @@ async function runBaseline(
   );
   const failures: string[] = [];
   await inParallel(shares, workers, async (share) => {
-    const verdict = await judgeIn(tree, share);
+    const verdict = await runTrialsIn(tree, share);
     if (typeof verdict === "string") failures.push(verdict);
     else {
       failures.push(...verdict.void);
@@ -159,7 +159,7 @@ function seedsOf(scenario: string, count: number): Trial[] {
 }
 
 /** Runs trials in a separate process. Returns an error message if there is no verdict. */
-function judgeIn(tree: string, trials: readonly Trial[]): Promise<Verdict | string> {
+function runTrialsIn(tree: string, trials: readonly Trial[]): Promise<Verdict | string> {
   return ask([join(tree, judgeProgram)], trials);
 }
 

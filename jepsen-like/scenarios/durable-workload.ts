@@ -127,7 +127,7 @@ export class DurableLoad {
       door.ask(this.#random.pick([...nodes.keys()]), request, attemptMs, (answer) => {
         const reply = answer.kind === "reply" ? answer.reply : undefined;
         client.isCurrent = reply?.kind === "step";
-        if (reply?.kind === "step") this.#judge(client, repliesText(reply.result), index);
+        if (reply?.kind === "step") this.#check(client, repliesText(reply.result), index);
         else if (this.#cluster.now > until) client.doubtful.add(number);
         else {
           scheduler.after(10 + this.#random.float() * 300, attempt);
@@ -141,7 +141,7 @@ export class DurableLoad {
     attempt();
   }
 
-  #judge(client: Client, reply: string, index: number): void {
+  #check(client: Client, reply: string, index: number): void {
     const args = reply.split(" ").slice(3);
     const values = args.slice(0, keyCount).map((arg) => (arg === "-" ? 0 : Number(arg)));
     const list = args.slice(keyCount).map(Number);

@@ -55,7 +55,7 @@ const pressShare = 0.6;
 /** Maximum length of a large value, characters. */
 const largeMax = 3000;
 /** Fraction of the increments whose first attempt the client gives up too soon. */
-const hastyShare = 0.25;
+const earlyTimeoutShare = 0.25;
 
 /** Chooses the next operation of any client. Values are unique over the run. */
 export class MixedWorkload implements Workload {
@@ -95,7 +95,7 @@ export class MixedWorkload implements Workload {
       case "tagged":
         return this.#taggedIntent(random, namespace, key);
       case "mortal":
-        return this.#mortalIntent(random, namespace, key);
+        return this.#expiringIntent(random, namespace, key);
       case "small":
         return this.#smallIntent(random, namespace);
       case "set":
@@ -226,7 +226,7 @@ export class MixedWorkload implements Workload {
     const action: Action = random.chance(0.6)
       ? { f: "increment", delta: random.between(1, 5) }
       : { f: "get" };
-    const hasty = action.f === "increment" && random.chance(hastyShare);
+    const hasty = action.f === "increment" && random.chance(earlyTimeoutShare);
     return intent({ namespace: name, key, action, insync, hasty });
   }
 
@@ -241,7 +241,13 @@ export class MixedWorkload implements Workload {
     const key = `${name}-${++this.#values}`;
     this.#members.push({ namespace: name, key });
     const action: Action = { f: "increment", delta: 1 };
-    return intent({ namespace: name, key, action, insync, hasty: random.chance(hastyShare) });
+    return intent({
+      namespace: name,
+      key,
+      action,
+      insync,
+      hasty: random.chance(earlyTimeoutShare),
+    });
   }
 
   #taggedIntent(random: Random, { name, insync }: CheckedNamespace, key: string): Intent {
@@ -258,7 +264,7 @@ export class MixedWorkload implements Workload {
     return intent({ namespace: name, key: "", action, insync });
   }
 
-  #mortalIntent(random: Random, { name, insync }: CheckedNamespace, key: string): Intent {
+  #expiringIntent(random: Random, { name, insync }: CheckedNamespace, key: string): Intent {
     const ttlMs = random.pick([150, 600, 2000, 20_000]);
     const action: Action = random.chance(0.6)
       ? { f: "get" }

@@ -103,8 +103,8 @@ describe("rateLimit", () => {
   /** Whether a request from an address is allowed. */
   const passes = (limiter: ReturnType<typeof rateLimit>, ip: string) =>
     new Promise((resolve) => {
-      const answer = { setHeader: () => undefined, end: () => resolve(false) };
-      limiter({ ip }, answer, (error) => resolve(error ?? true));
+      const response = { setHeader: () => undefined, end: () => resolve(false) };
+      limiter({ ip }, response, (error) => resolve(error ?? true));
     });
 
   it("counts a strict limit separately from a general one", async () => {

@@ -46,9 +46,9 @@ async function countingServer(store: session.Store, cookie: session.CookieOption
   return {
     async visit(path = "/"): Promise<string> {
       const headers = { cookie: cookies, connection: "close" };
-      const answer = await fetch(`http://127.0.0.1:${port}${path}`, { headers });
-      cookies = answer.headers.get("set-cookie")?.split(";")[0] ?? cookies;
-      return answer.ok ? answer.text() : `${answer.status}`;
+      const response = await fetch(`http://127.0.0.1:${port}${path}`, { headers });
+      cookies = response.headers.get("set-cookie")?.split(";")[0] ?? cookies;
+      return response.ok ? response.text() : `${response.status}`;
     },
     [Symbol.asyncDispose]: async () => {
       await promisify(server.close.bind(server))();

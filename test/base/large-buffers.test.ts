@@ -14,7 +14,7 @@ it.each([1, mib + 1, 3_000_000, 8 * mib + 70_000, 17 * mib])("has room for %i by
   expect(byteLength).toBeLessThanOrEqual(1.25 * Math.max(mib, bytes) + 128 * 1024);
 });
 
-it("hands a returned buffer out once, for any value of about its size", () => {
+it("reuses a released buffer once, for any value of similar size", () => {
   reuseLargeBuffers({ keep: (buffer) => new WeakRef(buffer), onTake: () => undefined });
   onTestFinished(() => reuseLargeBuffers(undefined));
   const first = takeLargeBuffer(8 * mib + 100);

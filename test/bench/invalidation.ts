@@ -58,7 +58,7 @@ async function bench(spec: BenchOptions, budget: TimeBudget): Promise<BenchResul
   const { admin } = cluster.client;
   const { index } = await admin.createNamespace(namespace, { max_bytes: "512mb" });
   await admin.waitEffective(namespace, index);
-  await using audience = await Audience.gather(cluster);
+  await using audience = await NearCacheGroup.gather(cluster);
   const items = cluster.client.namespace(namespace);
   const parts: Part[] = [];
   let loaded = 0;
@@ -109,14 +109,14 @@ async function load(
 
 async function measure(
   items: NamespaceClient<Uint8Array>,
-  audience: Audience,
+  nearCaches: NearCacheGroup,
   options: { readonly items: number; readonly rounds: number; readonly from: number },
 ): Promise<Part> {
   const receipts: number[] = [];
   const received: number[] = [];
   for (let round = 0; round < options.rounds; round++) {
     const tag = `t${(options.from + round) % tags}`;
-    const all = audience.hear(tag);
+    const all = nearCaches.hear(tag);
     const since = performance.now();
     await items.invalidateTags([tag]);
     receipts.push(performance.now() - since);
@@ -126,7 +126,7 @@ async function measure(
 }
 
 /** Near caches of as many clients, each with its own connections. */
-class Audience implements AsyncDisposable {
+class NearCacheGroup implements AsyncDisposable {
   readonly #pools: ChannelPool[] = [];
   readonly #caches: NearCache[] = [];
   #ticks: NodeJS.Timeout | undefined;
@@ -135,8 +135,8 @@ class Audience implements AsyncDisposable {
   #done: (at: number) => void = () => undefined;
 
   /** Connects them and waits until each follows every shard. */
-  static async gather({ client }: BenchCluster): Promise<Audience> {
-    const audience = new Audience();
+  static async gather({ client }: BenchCluster): Promise<NearCacheGroup> {
+    const audience = new NearCacheGroup();
     const router = new Router([], new NodeHealth(), { region: "", zone: "" });
     router.learn(client.map, 0);
     const settings = { maxBytes: 2 ** 20, maxStalenessMs: 1000, namespaces: [namespace] };

@@ -67,7 +67,7 @@ function bytesReadBy(pid: number | undefined): number {
  * The same, once it reads no more: copies that others replaced meanwhile are read to their end
  * after the cluster is healthy.
  */
-async function bytesReadAtRest(pid: number | undefined): Promise<number> {
+async function bytesReadWhileIdle(pid: number | undefined): Promise<number> {
   for (let before = 0; ; ) {
     const read = bytesReadBy(pid);
     if (read - before < calmBytes) return read;
@@ -147,7 +147,7 @@ async function bench(options: BenchOptions): Promise<BenchResult> {
     kept = statSync(copies).size;
     await write(set, range(count).filter(isMissed), "w");
   });
-  const sent = (await bytesReadAtRest(cluster.program(node).pid)) - kept;
+  const sent = (await bytesReadWhileIdle(cluster.program(node).pid)) - kept;
   const returnedBytesShare = rounded(sent / (held * valueBytes));
   say(`${Math.round(sent / 1e6)} MB were sent to a node that missed ${missedShare * 100} %`);
   const withoutCheckpoint = rounded(await restarted(cluster, () => rmSync(copies)));

@@ -22,8 +22,10 @@ function shard(more: { clientsMax?: number; rowsPerClientMax?: number } = {}) {
   return new LoneShard({ limits: { dedupe } });
 }
 
-function increment(lone: LoneShard, client: string, seq: number, acked = 0) {
-  const evaluation = lone.send(incrementRequest("k", { identity: identityOf(client, seq, acked) }));
+function increment(primary: LoneShard, client: string, seq: number, acked = 0) {
+  const evaluation = primary.send(
+    incrementRequest("k", { identity: identityOf(client, seq, acked) }),
+  );
   if (evaluation.kind === "refuse") return evaluation.code;
   if (evaluation.kind === "answer") return `${evaluation.status} ${evaluation.outcome.value}`;
   return `applied ${evaluation.outcome.value}`;
@@ -31,97 +33,97 @@ function increment(lone: LoneShard, client: string, seq: number, acked = 0) {
 
 describe("a retry", () => {
   it("returns the outcome and version of the first attempt", () => {
-    const lone = shard();
-    expect(increment(lone, "c", 1)).toBe("applied 1");
-    const version = lone.last;
-    expect(increment(lone, "c", 2)).toBe("applied 2");
-    expect(increment(lone, "c", 1)).toBe("REPEATED 1");
+    const primary = shard();
+    expect(increment(primary, "c", 1)).toBe("applied 1");
+    const version = primary.last;
+    expect(increment(primary, "c", 2)).toBe("applied 2");
+    expect(increment(primary, "c", 1)).toBe("REPEATED 1");
     const again = incrementRequest("k", { identity: identityOf("c", 1) });
-    expect(lone.evaluate(again)).toMatchObject({ version, reveals: version });
-    expect(lone.read("k")?.value).toBe("2");
+    expect(primary.evaluate(again)).toMatchObject({ version, reveals: version });
+    expect(primary.read("k")?.value).toBe("2");
   });
 
   it("returns the same result after the value, namespace or condition has changed", () => {
-    const lone = shard();
+    const primary = shard();
     const identity = identityOf("c", 1);
     const ifAbsent = setRequest("k", "v", { condition: { kind: "if-absent" }, identity });
-    expect(lone.send(ifAbsent).kind).toBe("apply");
-    expect(lone.send(ifAbsent)).toMatchObject({
+    expect(primary.send(ifAbsent).kind).toBe("apply");
+    expect(primary.send(ifAbsent)).toMatchObject({
       status: "REPEATED",
       outcome: { status: "STORED" },
     });
-    lone.configure({ version: 11, generation: 2, config: { eviction: "none" }, shareBytes: 0 });
-    expect(lone.send(ifAbsent)).toMatchObject({ status: "REPEATED" });
+    primary.configure({ version: 11, generation: 2, config: { eviction: "none" }, shareBytes: 0 });
+    expect(primary.send(ifAbsent)).toMatchObject({ status: "REPEATED" });
     const elsewhere = setRequest("k", "v", { namespace: "gone", identity });
-    expect(lone.send(elsewhere)).toMatchObject({ status: "REPEATED" });
+    expect(primary.send(elsewhere)).toMatchObject({ status: "REPEATED" });
   });
 
   it("of a no-op returns the same result and is never applied later", () => {
-    const lone = shard();
+    const primary = shard();
     const touch = touchRequest("k", { ttl: 100, identity: identityOf("c", 1) });
-    expect(lone.send(touch)).toMatchObject({ outcome: { status: "MISS" } });
-    lone.send(setRequest("k", "v"));
+    expect(primary.send(touch)).toMatchObject({ outcome: { status: "MISS" } });
+    primary.send(setRequest("k", "v"));
     const ifAbsent = { condition: { kind: "if-absent" }, identity: identityOf("c", 2) } as const;
     const add = setRequest("k", "late", ifAbsent);
-    expect(lone.send(add)).toMatchObject({ outcome: { status: "CONDITION_NOT_MET" } });
-    expect(lone.send(touch)).toMatchObject({ status: "REPEATED", outcome: { status: "MISS" } });
-    lone.send(deleteRequest("k"));
+    expect(primary.send(add)).toMatchObject({ outcome: { status: "CONDITION_NOT_MET" } });
+    expect(primary.send(touch)).toMatchObject({ status: "REPEATED", outcome: { status: "MISS" } });
+    primary.send(deleteRequest("k"));
     // The first attempt arrives late. The key is now absent, but the stored outcome still applies.
     const again = { status: "REPEATED", outcome: { status: "CONDITION_NOT_MET" } };
-    expect(lone.send(add)).toMatchObject(again);
-    expect(lone.read("k")).toBeUndefined();
+    expect(primary.send(add)).toMatchObject(again);
+    expect(primary.read("k")).toBeUndefined();
   });
 
   it("of a touch returns the original expiry", () => {
-    const lone = shard();
-    lone.send(setRequest("k", "v"));
+    const primary = shard();
+    primary.send(setRequest("k", "v"));
     const touch = touchRequest("k", { ttl: 100, identity: identityOf("c", 1) });
-    expect(lone.send(touch).kind).toBe("apply");
-    lone.now += 50;
-    expect(lone.send(touch)).toMatchObject({ status: "REPEATED", outcome: { expiresAt: 1100 } });
+    expect(primary.send(touch).kind).toBe("apply");
+    primary.now += 50;
+    expect(primary.send(touch)).toMatchObject({ status: "REPEATED", outcome: { expiresAt: 1100 } });
   });
 
   it("of an in-sync write waits for replication like the first attempt", () => {
-    const lone = shard();
+    const primary = shard();
     const request = setRequest("k", "v", { writeConcern: "insync", identity: identityOf("c", 1) });
-    lone.send(request);
-    expect(lone.evaluate({ ...request, writeConcern: "async" })).toMatchObject({ insync: true });
+    primary.send(request);
+    expect(primary.evaluate({ ...request, writeConcern: "async" })).toMatchObject({ insync: true });
     const async = setRequest("k", "v", { identity: identityOf("c", 2) });
-    lone.send(async);
-    expect(lone.evaluate(async)).toMatchObject({ insync: false });
+    primary.send(async);
+    expect(primary.evaluate(async)).toMatchObject({ insync: false });
   });
 
   it("below what the client acknowledged is refused, and never applied", () => {
-    const lone = shard();
-    increment(lone, "c", 1);
-    increment(lone, "c", 5, 3);
-    expect(increment(lone, "c", 1)).toBe("REQUEST_EXPIRED");
-    expect(increment(lone, "c", 3)).toBe("REQUEST_EXPIRED");
-    expect(increment(lone, "c", 4)).toBe("applied 3");
-    expect(increment(lone, "c", 4)).toBe("REPEATED 3");
-    expect(increment(lone, "c", 9, 9)).toBe("REQUEST_EXPIRED");
+    const primary = shard();
+    increment(primary, "c", 1);
+    increment(primary, "c", 5, 3);
+    expect(increment(primary, "c", 1)).toBe("REQUEST_EXPIRED");
+    expect(increment(primary, "c", 3)).toBe("REQUEST_EXPIRED");
+    expect(increment(primary, "c", 4)).toBe("applied 3");
+    expect(increment(primary, "c", 4)).toBe("REPEATED 3");
+    expect(increment(primary, "c", 9, 9)).toBe("REQUEST_EXPIRED");
   });
 
   it("is refused once its result has been evicted", () => {
-    const lone = shard({ rowsPerClientMax: 2 });
-    for (let seq = 1; seq <= 4; seq++) increment(lone, "c", seq);
-    expect(increment(lone, "c", 2)).toBe("REQUEST_EXPIRED");
-    expect(increment(lone, "c", 3)).toBe("REPEATED 3");
+    const primary = shard({ rowsPerClientMax: 2 });
+    for (let seq = 1; seq <= 4; seq++) increment(primary, "c", seq);
+    expect(increment(primary, "c", 2)).toBe("REQUEST_EXPIRED");
+    expect(increment(primary, "c", 3)).toBe("REPEATED 3");
   });
 
   it("is recognized despite reordered requests until it is acknowledged", () => {
-    const lone = shard();
-    for (const seq of [5, 2, 9, 3]) increment(lone, "c", seq);
-    expect(increment(lone, "c", 2)).toBe("REPEATED 2");
-    increment(lone, "c", 10, 3);
-    expect(increment(lone, "c", 2)).toBe("REQUEST_EXPIRED");
-    expect(increment(lone, "c", 3)).toBe("REQUEST_EXPIRED");
-    expect(increment(lone, "c", 5)).toBe("REPEATED 1");
-    expect(increment(lone, "c", 9)).toBe("REPEATED 3");
+    const primary = shard();
+    for (const seq of [5, 2, 9, 3]) increment(primary, "c", seq);
+    expect(increment(primary, "c", 2)).toBe("REPEATED 2");
+    increment(primary, "c", 10, 3);
+    expect(increment(primary, "c", 2)).toBe("REQUEST_EXPIRED");
+    expect(increment(primary, "c", 3)).toBe("REQUEST_EXPIRED");
+    expect(increment(primary, "c", 5)).toBe("REPEATED 1");
+    expect(increment(primary, "c", 9)).toBe("REPEATED 3");
   });
 
   it("with a malformed identity is refused", () => {
-    const lone = shard();
+    const primary = shard();
     for (const [client, seq, acked] of [
       ["", 1, 0],
       ["c".repeat(limits.clientIdMax + 1), 1, 0],
@@ -129,53 +131,53 @@ describe("a retry", () => {
       ["c", 1.5, 0],
       ["c", 1, -1],
     ] as const) {
-      expect(increment(lone, client, seq, acked)).toBe("INVALID_ARGUMENT");
+      expect(increment(primary, client, seq, acked)).toBe("INVALID_ARGUMENT");
     }
   });
 });
 
 describe("a session", () => {
   it("expires after an idle period in shard time, and then refuses requests", () => {
-    const lone = shard();
-    increment(lone, "c", 7);
-    expect(lone.store.expiryDue(shardTime(lone.now))).toBe(false);
-    lone.now += sessionMs;
-    expect(lone.store.expiryDue(shardTime(lone.now))).toBe(true);
-    lone.tick();
-    expect(increment(lone, "c", 7)).toBe("REPEATED 1");
-    lone.now += sessionMs - 1;
-    expect(lone.store.expiryDue(shardTime(lone.now))).toBe(false);
-    lone.tick();
-    lone.now += 1;
-    expect(lone.store.expiryDue(shardTime(lone.now))).toBe(true);
-    lone.tick();
-    expect(increment(lone, "c", 7)).toBe("REQUEST_EXPIRED");
-    expect(increment(lone, "c", 3)).toBe("REQUEST_EXPIRED");
-    expect(increment(lone, "c", 8)).toBe("applied 2");
-    expect(increment(lone, "c", 7)).toBe("REQUEST_EXPIRED");
-    expect(increment(lone, "c", 8)).toBe("REPEATED 2");
+    const primary = shard();
+    increment(primary, "c", 7);
+    expect(primary.store.expiryDue(shardTime(primary.now))).toBe(false);
+    primary.now += sessionMs;
+    expect(primary.store.expiryDue(shardTime(primary.now))).toBe(true);
+    primary.tick();
+    expect(increment(primary, "c", 7)).toBe("REPEATED 1");
+    primary.now += sessionMs - 1;
+    expect(primary.store.expiryDue(shardTime(primary.now))).toBe(false);
+    primary.tick();
+    primary.now += 1;
+    expect(primary.store.expiryDue(shardTime(primary.now))).toBe(true);
+    primary.tick();
+    expect(increment(primary, "c", 7)).toBe("REQUEST_EXPIRED");
+    expect(increment(primary, "c", 3)).toBe("REQUEST_EXPIRED");
+    expect(increment(primary, "c", 8)).toBe("applied 2");
+    expect(increment(primary, "c", 7)).toBe("REQUEST_EXPIRED");
+    expect(increment(primary, "c", 8)).toBe("REPEATED 2");
   });
 
   it("stays alive while its client is active", () => {
-    const lone = shard();
-    increment(lone, "c", 1);
+    const primary = shard();
+    increment(primary, "c", 1);
     for (let i = 0; i < 5; i++) {
-      lone.now += sessionMs / 2;
-      lone.tick();
-      increment(lone, "c", 2 + i);
+      primary.now += sessionMs / 2;
+      primary.tick();
+      increment(primary, "c", 2 + i);
     }
-    expect(increment(lone, "c", 1)).toBe("REPEATED 1");
+    expect(increment(primary, "c", 1)).toBe("REPEATED 1");
   });
 
   it("is evicted at the session limit, longest idle first", () => {
-    const lone = shard({ clientsMax: 2 });
-    increment(lone, "a", 1);
-    increment(lone, "b", 1);
-    increment(lone, "a", 2);
-    increment(lone, "c", 1);
-    expect(increment(lone, "b", 1)).toBe("REQUEST_EXPIRED");
-    expect(increment(lone, "a", 1)).toBe("REPEATED 1");
-    expect(increment(lone, "b", 2)).toBe("applied 5");
+    const primary = shard({ clientsMax: 2 });
+    increment(primary, "a", 1);
+    increment(primary, "b", 1);
+    increment(primary, "a", 2);
+    increment(primary, "c", 1);
+    expect(increment(primary, "b", 1)).toBe("REQUEST_EXPIRED");
+    expect(increment(primary, "a", 1)).toBe("REPEATED 1");
+    expect(increment(primary, "b", 2)).toBe("applied 5");
   });
 });
 
@@ -215,14 +217,14 @@ describe("at most once", () => {
     fc.assert(
       fc.property(events, (run) => {
         // The table tracks as many evicted clients as active ones, so three clients always fit.
-        const lone = shard({ clientsMax: 3, rowsPerClientMax: 4 });
+        const primary = shard({ clientsMax: 3, rowsPerClientMax: 4 });
         const applied = new Map<string, string>();
         for (const { client, seq, acked, wait } of run) {
-          lone.now += wait;
-          if (lone.store.expiryDue(shardTime(lone.now))) lone.tick();
-          const answer = increment(lone, client, seq, Math.max(0, seq - 1 - acked));
+          primary.now += wait;
+          if (primary.store.expiryDue(shardTime(primary.now))) primary.tick();
+          const response = increment(primary, client, seq, Math.max(0, seq - 1 - acked));
           const name = `${client}/${seq}`;
-          const [word = "", value] = answer.split(" ");
+          const [word = "", value] = response.split(" ");
           if (word === "applied") {
             expect(applied.has(name), `${name} is applied once`).toBe(false);
             applied.set(name, value ?? "");
@@ -232,7 +234,7 @@ describe("at most once", () => {
             expect(word).toBe("REQUEST_EXPIRED");
           }
         }
-        expect(lone.read("k")?.value ?? "0").toBe(String(applied.size));
+        expect(primary.read("k")?.value ?? "0").toBe(String(applied.size));
       }),
     );
   });

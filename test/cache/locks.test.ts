@@ -41,9 +41,9 @@ function primary() {
       return true;
     }
     if (done.kind === "apply") waits.onRecords(done.records, call.now);
-    const answer = decodeResponse((done.kind === "apply" ? done.step : done)?.result ?? utf8(""));
-    if (answer.kind === "lock")
-      responses.push({ owner: owners.get(payloadBytes(request.call)) ?? "", ...answer });
+    const response = decodeResponse((done.kind === "apply" ? done.step : done)?.result ?? utf8(""));
+    if (response.kind === "lock")
+      responses.push({ owner: owners.get(payloadBytes(request.call)) ?? "", ...response });
     return true;
   };
   const waits = new ShardWaits({

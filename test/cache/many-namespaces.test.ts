@@ -125,23 +125,23 @@ describe("replicas of which only one served reads", () => {
 
 describe("namespace names", () => {
   it("resolve to the newest namespace, and to nothing once it is dropped", () => {
-    const lone = new LoneShard();
-    lone.configure({ id: 20, name: "again" });
-    lone.configure({ id: 30, name: "again", version: 30 });
-    expect(lone.store.resolve("again")?.id).toBe(30);
-    lone.log({ kind: "drop", namespace: namespaceId(20), version: 31 });
-    expect(lone.store.resolve("again")?.id).toBe(30);
-    lone.log({ kind: "drop", namespace: namespaceId(30), version: 32 });
-    expect(lone.store.resolve("again")).toBeUndefined();
-    expect(lone.refusal(invalidateRequest([], "again"))).toMatch(/^UNKNOWN/);
+    const primary = new LoneShard();
+    primary.configure({ id: 20, name: "again" });
+    primary.configure({ id: 30, name: "again", version: 30 });
+    expect(primary.store.resolve("again")?.id).toBe(30);
+    primary.log({ kind: "drop", namespace: namespaceId(20), version: 31 });
+    expect(primary.store.resolve("again")?.id).toBe(30);
+    primary.log({ kind: "drop", namespace: namespaceId(30), version: 32 });
+    expect(primary.store.resolve("again")).toBeUndefined();
+    expect(primary.refusal(invalidateRequest([], "again"))).toMatch(/^UNKNOWN/);
   });
 
   it("resolve to the previous namespace while a newer one is rolled back", () => {
-    const lone = new LoneShard();
-    lone.configure({ id: 20, name: "again" });
-    lone.configure({ id: 30, name: "again", version: 30 });
-    lone.log({ kind: "drop", namespace: namespaceId(30), version: 32 });
-    expect(lone.store.resolve("again")?.id).toBe(20);
+    const primary = new LoneShard();
+    primary.configure({ id: 20, name: "again" });
+    primary.configure({ id: 30, name: "again", version: 30 });
+    primary.log({ kind: "drop", namespace: namespaceId(30), version: 32 });
+    expect(primary.store.resolve("again")?.id).toBe(20);
   });
 });
 

@@ -24,7 +24,7 @@ export const smallLimits = {
   dedupe: { clientsMax: 3, rowsPerClientMax: 3, sessionMs: 250 },
 };
 
-/** Items that expire within one such step of shard time are noticed at its end. */
+/** The granularity of expiry detection, in shard time. */
 const noticedMs = 1024;
 
 /** Cheaper than expect, which would dominate the time of a run. */
@@ -113,7 +113,7 @@ export class ShardWorld {
     this.check();
   }
 
-  /** Everything that must hold between steps. */
+  /** Checks all invariants between steps. */
   check(): void {
     this.primary.checkInvariants();
     this.backup.checkInvariants();
@@ -196,7 +196,7 @@ export class ShardWorld {
     }
     if (actual.kind !== "apply") return;
     if (expected.kind === "apply" && expected.put !== undefined) {
-      this.#judgeVictims(actual.records, expected.put);
+      this.#checkVictims(actual.records, expected.put);
     }
     for (const record of actual.records) this.#applyToModel(record, this.log(record));
   }
@@ -210,7 +210,7 @@ export class ShardWorld {
     expect(plain.map(bytesOfRecord)).toEqual(records.map(bytesOfRecord));
   }
 
-  /** A request without effect is remembered by a record of its own, since it may be sent again. */
+  /** A no-op request is logged too, so that its retry can be deduplicated. */
   #compareRemembered(actual: Evaluation, expected: Extract<Expected, { kind: "answer" }>): void {
     expect(actual).toMatchObject({
       kind: "apply",
@@ -241,8 +241,10 @@ export class ShardWorld {
     }
   }
 
-  /** Victims: just enough, the long expired first, then exactly the policy's order. */
-  #judgeVictims(records: readonly DataRecord[], put: Omit<NaiveItem, "version">): void {
+  /**
+   * Checks that evictions are minimal, take long-expired items first, and then follow the policy.
+   */
+  #checkVictims(records: readonly DataRecord[], put: Omit<NaiveItem, "version">): void {
     const namespace = this.model.namespaces.find((one) => one.id === put.namespace);
     const victims = records.filter((record) => record.kind === "evict");
     expect(records.length).toBe(victims.length + 1);
@@ -266,10 +268,10 @@ export class ShardWorld {
     };
     expect(fits(items), "the victims make enough room").toBe(true);
     if (items.length > 0) expect(fits(items.slice(0, -1)), "no victim too many").toBe(false);
-    this.#judgeOrder(items, put.key);
+    this.#checkOrder(items, put.key);
   }
 
-  #judgeOrder(victims: readonly NaiveItem[], replaced: string): void {
+  #checkOrder(victims: readonly NaiveItem[], replaced: string): void {
     const first = victims[0];
     if (first === undefined) return;
     const namespace = this.model.namespaces.find((one) => one.id === first.namespace);
@@ -284,7 +286,7 @@ export class ShardWorld {
       return namespace.config.eviction !== "none" || this.model.isDead(item) || isExpired(item);
     });
     expect(others, "the policy's order").toEqual(candidates?.slice(0, others.length));
-    // An expiry is noticed when a unit of time begins; until then the item stands in its order.
+    // Expiry is detected at the next time boundary. Until then the item keeps its eviction rank.
     const isNoticed = ({ expiresAt }: NaiveItem) =>
       expiresAt !== 0 && Math.ceil(expiresAt / noticedMs) <= Math.floor(this.now / noticedMs);
     const stays = this.model.items.filter(
@@ -367,14 +369,14 @@ export class ShardWorld {
     Object.assign(namespace, { config, generation });
     Object.assign(namespace, { shareBytes: step.bytes, shareItems: step.items });
     if (step.flush) this.model.invalidate(namespace.id, at);
-    this.#comeBackUnderTheShare(step);
-    // The items that the flush killed are not free yet: it is not acknowledged before it is
+    this.#trimToBudget(step);
+    // The flushed items are not freed yet, because the flush is acknowledged only after it is
     // applied.
     if (!this.#lagging) this.backup.sweep(sequence(this.last), 1000);
   }
 
   /** A policy that never evicts cannot shrink, so restore the share, as an operator would. */
-  #comeBackUnderTheShare(step: Extract<Step, { op: "config" }>): void {
+  #trimToBudget(step: Extract<Step, { op: "config" }>): void {
     for (;;) {
       const records = this.primary.overflow(2);
       expect(records.length).toBeLessThanOrEqual(2);

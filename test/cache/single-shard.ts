@@ -64,7 +64,7 @@ export class LoneShard {
     return evaluation;
   }
 
-  /** The code of a refusal and its message, in one line. */
+  /** A rejected request's error code and message, in one line. */
   refusal(request: MutationRequest): string {
     const evaluation = this.evaluate(request);
     if (evaluation.kind !== "refuse") return evaluation.kind;

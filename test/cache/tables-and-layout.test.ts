@@ -56,9 +56,9 @@ describe("the footprint", () => {
 });
 
 describe("hashes", () => {
-  const lone = new LoneShard();
+  const primary = new LoneShard();
   const hashOf = (key: string, namespace = 7) =>
-    lone.store.hashOf({ namespace: namespaceId(namespace), key: utf8(key) });
+    primary.store.hashOf({ namespace: namespaceId(namespace), key: utf8(key) });
 
   it("are unsigned integers that depend on key and namespace", () => {
     expect(hashOf("a")).toBe(hashOf("a"));
@@ -78,92 +78,92 @@ describe("hashes", () => {
       if (other !== undefined) pair = [other, `${i}`];
       seen.set(hashOf(`${i}`), `${i}`);
     }
-    for (const key of pair) lone.send(setRequest(key, key));
-    expect(pair.map((key) => lone.read(key)?.value)).toEqual(pair);
-    const chunk = lone.store.walk(0, 1);
+    for (const key of pair) primary.send(setRequest(key, key));
+    expect(pair.map((key) => primary.read(key)?.value)).toEqual(pair);
+    const chunk = primary.store.walk(0, 1);
     expect(chunk.items).toHaveLength(2);
     expect(chunk.to).toBe(hashOf(pair[0]) + 1);
-    lone.send(deleteRequest(pair[0]));
-    expect(pair.map((key) => lone.read(key)?.value)).toEqual([undefined, pair[1]]);
+    primary.send(deleteRequest(pair[0]));
+    expect(pair.map((key) => primary.read(key)?.value)).toEqual([undefined, pair[1]]);
   });
 });
 
 function busyShard(): LoneShard {
-  const lone = new LoneShard({ config: { config: { ttlDefaultMs: 500 } } });
-  lone.configure({ id: 9, name: "other", config: { eviction: "lfu" } });
+  const primary = new LoneShard({ config: { config: { ttlDefaultMs: 500 } } });
+  primary.configure({ id: 9, name: "other", config: { eviction: "lfu" } });
   for (let i = 0; i < 20; i++) {
     const identity = identityOf(`client-${i % 3}`, i + 1);
-    lone.send(setRequest(`k${i}`, `v${i}`, { tags: [`t${i % 4}`], identity }));
+    primary.send(setRequest(`k${i}`, `v${i}`, { tags: [`t${i % 4}`], identity }));
   }
-  lone.send(deleteRequest("k3"));
-  lone.send(invalidateRequest(["t1"]));
-  lone.send(invalidateRequest([], "other"));
-  lone.tick();
-  lone.send(setRequest("last", "v", { identity: identityOf("client-9", 1) }));
-  return lone;
+  primary.send(deleteRequest("k3"));
+  primary.send(invalidateRequest(["t1"]));
+  primary.send(invalidateRequest([], "other"));
+  primary.tick();
+  primary.send(setRequest("last", "v", { identity: identityOf("client-9", 1) }));
+  return primary;
 }
 
 describe("table exports", () => {
   it("include all state that is not per key", () => {
-    const lone = busyShard();
+    const primary = busyShard();
     const replica = new LoneShard();
     replica.store.clear();
-    replica.store.importTables(lone.store.exportTables());
-    replica.store.seed(lone.store.walk(0, 1e9).items);
+    replica.store.importTables(primary.store.exportTables());
+    replica.store.seed(primary.store.walk(0, 1e9).items);
     replica.store.checkInvariants();
-    expect(replica.store.digest(shardTime(lone.now))).toBe(lone.digest());
-    expect(replica.store.resolve("other")).toEqual(lone.store.resolve("other"));
-    [replica.last, replica.now] = [lone.last, lone.now];
+    expect(replica.store.digest(shardTime(primary.now))).toBe(primary.digest());
+    expect(replica.store.resolve("other")).toEqual(primary.store.resolve("other"));
+    [replica.last, replica.now] = [primary.last, primary.now];
     for (const request of [
       setRequest("k3", "v", { loadStamp: firstEpoch + 5 }),
       setRequest("new", "v", { loadStamp: firstEpoch + 5, tags: ["t1"] }),
       setRequest("new", "v", { identity: identityOf("client-1", 2) }),
       setRequest("new", "v", { identity: identityOf("client-9", 1) }),
     ]) {
-      expect(replica.evaluate(request)).toEqual(lone.evaluate(request));
+      expect(replica.evaluate(request)).toEqual(primary.evaluate(request));
       expect(replica.evaluate(request)).toMatchObject({ kind: "answer" });
     }
-    lone.now += 20 * 60_000;
-    const later = shardTime(lone.now);
-    for (const { store } of [lone, replica])
-      store.apply(sequence(lone.last + 1), timeAt(later), later);
-    expect(replica.store.digest(later)).toBe(lone.store.digest(later));
+    primary.now += 20 * 60_000;
+    const later = shardTime(primary.now);
+    for (const { store } of [primary, replica])
+      store.apply(sequence(primary.last + 1), timeAt(later), later);
+    expect(replica.store.digest(later)).toBe(primary.store.digest(later));
   });
 
   it("replace existing tables and drop items of unlisted namespaces", () => {
-    const lone = busyShard();
+    const primary = busyShard();
     const empty = new LoneShard();
-    lone.store.importTables(empty.store.exportTables());
-    expect(lone.store.namespaces()).toEqual(empty.store.namespaces());
-    lone.store.checkInvariants();
+    primary.store.importTables(empty.store.exportTables());
+    expect(primary.store.namespaces()).toEqual(empty.store.namespaces());
+    primary.store.checkInvariants();
     const none = createCacheEngine().open(shardId(0));
-    lone.store.importTables(none.exportTables());
-    expect(lone.engine.bytesUsed()).toBe(0);
+    primary.store.importTables(none.exportTables());
+    expect(primary.engine.bytesUsed()).toBe(0);
   });
 
   it("force revalidation, even of items that survived unreplicated invalidations", () => {
-    const lone = new LoneShard();
-    lone.send(setRequest("a", "v", { tags: ["t"] }));
+    const primary = new LoneShard();
+    primary.send(setRequest("a", "v", { tags: ["t"] }));
     const other = new LoneShard();
     other.send(setRequest("a", "v", { tags: ["t"] }));
     // A later epoch, whose sequence numbers exceed any that this replica has seen.
     other.last = 2 * firstEpoch;
     other.send(invalidateRequest(["t"]));
-    for (const tag of ["u", "v", "w"]) lone.send(invalidateRequest([tag]));
-    expect(lone.read("a")?.value).toBe("v");
-    lone.store.importTables(other.store.exportTables());
-    expect(lone.read("a")).toBeUndefined();
+    for (const tag of ["u", "v", "w"]) primary.send(invalidateRequest([tag]));
+    expect(primary.read("a")?.value).toBe("v");
+    primary.store.importTables(other.store.exportTables());
+    expect(primary.read("a")).toBeUndefined();
   });
 
   it("throw DecodeError and change nothing if truncated, corrupt or random", () => {
-    const lone = busyShard();
-    const bytes = new Uint8Array(lone.store.exportTables());
-    const digest = lone.digest();
+    const primary = busyShard();
+    const bytes = new Uint8Array(primary.store.exportTables());
+    const digest = primary.digest();
     for (let length = 0; length < bytes.length; length++) {
       const cut = bytes.subarray(0, length);
-      expect(() => lone.store.importTables(cut)).toThrow(DecodeError);
+      expect(() => primary.store.importTables(cut)).toThrow(DecodeError);
     }
-    expect(() => lone.store.importTables(Uint8Array.of(...bytes, 0))).toThrow(DecodeError);
+    expect(() => primary.store.importTables(Uint8Array.of(...bytes, 0))).toThrow(DecodeError);
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 100 }), (garbage) => {
         const first = Uint8Array.of(1, ...garbage);
@@ -176,8 +176,8 @@ describe("table exports", () => {
         }
       }),
     );
-    expect(lone.digest()).toBe(digest);
-    lone.store.checkInvariants();
+    expect(primary.digest()).toBe(digest);
+    primary.store.checkInvariants();
   });
 });
 
@@ -188,38 +188,38 @@ function timeAt(now: ReturnType<typeof shardTime>) {
 describe("the digest", () => {
   it("detects every difference in replicated state", () => {
     const base = busyShard().digest();
-    const changes: readonly ((lone: LoneShard) => void)[] = [
-      (lone) => lone.send(setRequest("k0", "other")),
-      (lone) => lone.send(setRequest("k0", "v0", { ttl: "none" })),
-      (lone) => lone.send(deleteRequest("absent")),
-      (lone) => lone.send(invalidateRequest(["unused"])),
-      (lone) => lone.configure({ id: 9, name: "other", version: 11 }),
-      (lone) => lone.store.remove({ namespace: namespaceId(7), key: utf8("k0") }),
+    const changes: readonly ((primary: LoneShard) => void)[] = [
+      (primary) => primary.send(setRequest("k0", "other")),
+      (primary) => primary.send(setRequest("k0", "v0", { ttl: "none" })),
+      (primary) => primary.send(deleteRequest("absent")),
+      (primary) => primary.send(invalidateRequest(["unused"])),
+      (primary) => primary.configure({ id: 9, name: "other", version: 11 }),
+      (primary) => primary.store.remove({ namespace: namespaceId(7), key: utf8("k0") }),
     ];
     const digests = changes.map((change) => {
-      const lone = busyShard();
-      change(lone);
-      return lone.digest();
+      const primary = busyShard();
+      change(primary);
+      return primary.digest();
     });
     expect(new Set([base, ...digests]).size).toBe(changes.length + 1);
   });
 
   it("depends on neither reads nor the order in which items came", () => {
-    const lone = busyShard();
-    const before = lone.digest();
-    for (let i = 0; i < 20; i++) lone.read(`k${i}`);
-    expect(lone.digest()).toBe(before);
+    const primary = busyShard();
+    const before = primary.digest();
+    for (let i = 0; i < 20; i++) primary.read(`k${i}`);
+    expect(primary.digest()).toBe(before);
   });
 
   it("excludes expired and invalidated items, freed or not", () => {
-    const lone = new LoneShard();
-    lone.send(setRequest("a", "v", { ttl: 10 }));
-    const with10 = lone.digest();
-    lone.now += 10;
-    const expired = lone.digest();
+    const primary = new LoneShard();
+    primary.send(setRequest("a", "v", { ttl: 10 }));
+    const with10 = primary.digest();
+    primary.now += 10;
+    const expired = primary.digest();
     expect(expired).not.toBe(with10);
-    lone.store.remove({ namespace: namespaceId(7), key: utf8("a") });
-    expect(lone.digest()).toBe(expired);
+    primary.store.remove({ namespace: namespaceId(7), key: utf8("a") });
+    expect(primary.digest()).toBe(expired);
   });
 });
 

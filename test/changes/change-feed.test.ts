@@ -39,7 +39,7 @@ it("invalidates a commit only once readers see it", () => {
   expect(feed.awaitsSnapshot).toBe(false);
 });
 
-it("confirms a position once everything before it has receipts", () => {
+it("confirms a position once all earlier invalidations are acknowledged", () => {
   const feed = feedWith();
   feed.onSnapshot(snapshotAt(8));
   const first = feed.take();
@@ -54,7 +54,7 @@ it("confirms a position once everything before it has receipts", () => {
   expect(feed.lag).toBe(0n);
 });
 
-it("does not let a hidden commit hold up a visible one, but confirms neither before the other", () => {
+it("invalidates a visible commit ahead of an invisible one, but confirms them in order", () => {
   const feed = feedWith();
   commit(feed, 8, ["b"], 200n);
   feed.onSnapshot(snapshotAt(9, 7));

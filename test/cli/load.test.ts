@@ -1,4 +1,4 @@
-// `replay` and `bench` against a fake cluster, and the parts they are made of.
+// `replay` and `bench` against a fake cluster, and their components.
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -273,10 +273,10 @@ describe("statistics", () => {
   it.each([
     [0, 0.001],
     [0.1234, 0.123],
-  ])("count a latency of %d ms as %d ms", (ms, shown) => {
+  ])("count a latency of %d ms as %d ms", (ms, expected) => {
     const latencies = createHistogram();
     recordMs(latencies, ms);
-    expect(percentileMs(latencies, 50)).toBe(shown);
+    expect(percentileMs(latencies, 50)).toBe(expected);
   });
 
   it("are formatted for humans", () => {

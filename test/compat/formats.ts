@@ -85,7 +85,7 @@ function part<T>(write: (writer: Writer, value: T) => void, read: (reader: Reade
   };
 }
 
-/** A generated message, without what it says of itself. */
+/** A generated protobuf message as plain fields. */
 function generated(type: {
   encode(value: never): { finish(): Uint8Array };
   decode(bytes: Uint8Array): object;
@@ -115,7 +115,7 @@ function withoutBytes(frame: ReplicationFrame): ReplicationFrame {
   return { ...frame, messages };
 }
 
-/** Samples have the items of a walk as a list. */
+/** Samples have the items of a scan as a list. */
 function withItems(frame: ReplicationFrame, as: (items: ItemRun) => unknown): ReplicationFrame {
   const messages = frame.messages.map((one) =>
     one.kind === "chunk" || one.kind === "changes"

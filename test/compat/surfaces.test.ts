@@ -67,11 +67,11 @@ describe("a public interface", () => {
     expect(broken(named, wider.slice(1))).toContain(`gone: ${named[0]}`);
   });
 
-  it("may not lose anything", () => {
+  it("may not remove anything", () => {
     expect(broken(old, old.slice(1))).toEqual([`gone: ${old[0]}`]);
   });
 
-  it("may not demand more than before", () => {
+  it("may not add required inputs", () => {
     const lines = [
       "connect(2): string",
       "connect(1?).far: string",

@@ -39,6 +39,6 @@ it("keeps three voters", () => {
   expect(step({ voters: ids.slice(0, 3), gone: [n1, n3] })).toBeUndefined();
 });
 
-it("takes the vote of a lost disk away, so that its node can get a new one", () => {
+it("demotes a voter that lost its disk, so that its node can be promoted again", () => {
   expect(step({ voters: ids.slice(0, 3), wiped: [n3] })).toEqual({ add: [], remove: [n3] });
 });

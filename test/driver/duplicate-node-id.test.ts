@@ -32,7 +32,7 @@ function nodeOne({ mayLive = true } = {}) {
   let receive: (peerProcess: PeerProcess, others: readonly PeerProcess[]) => Admission = () =>
     "welcome";
   let onAdmission: (by: typeof n1, admission: Admission) => void = () => undefined;
-  let answer: ((outcome: CallOutcome<Claim>) => void) | undefined;
+  let respond: ((outcome: CallOutcome<Claim>) => void) | undefined;
   const reached = new Map<string, PeerFacts>();
   const [arrivals, reasons]: string[][] = [[], []];
   const transport = {
@@ -44,13 +44,13 @@ function nodeOne({ mayLive = true } = {}) {
     },
     factsOf: (node: string) => reached.get(node),
   };
-  let onCall: (call: { reply: (answer: Uint8Array) => void }) => void = () => undefined;
+  let onCall: (call: { reply: (reply: Uint8Array) => void }) => void = () => undefined;
   const calls = {
     serve: (_method: string, serve: typeof onCall) => {
       onCall = serve;
     },
-    call: (_question: unknown, done: typeof answer) => {
-      answer = done;
+    call: (_question: unknown, done: typeof respond) => {
+      respond = done;
     },
   };
   const node = { self: { id: n1 }, process: "own", address: "one:1", listen: "0.0.0.0:1" };
@@ -73,7 +73,7 @@ function nodeOne({ mayLive = true } = {}) {
     reasons,
     receives: (one: PeerProcess, ...others: PeerProcess[]) => receive(one, others),
     isReceived: (by: typeof n1, admission: Admission) => onAdmission(by, admission),
-    answers: (claim: Claim) => answer?.({ kind: "answered", answer: claim }),
+    answers: (claim: Claim) => respond?.({ kind: "answered", answer: claim }),
     hasLease: () => {
       holdsLease = true;
     },
@@ -83,7 +83,7 @@ function nodeOne({ mayLive = true } = {}) {
     /** The response of n1 to an identity probe. */
     says: () => {
       const output: Uint8Array[] = [];
-      onCall({ reply: (answer) => output.push(answer) });
+      onCall({ reply: (respond) => output.push(respond) });
       return output[0]?.at(-1);
     },
     pass: (ms: number) => {
@@ -112,7 +112,7 @@ it("accepts a process with an unused id and learns its address", () => {
   expect(node.arrivals).toEqual(["n2 elsewn2:7401"]);
 });
 
-it("refuses a second process once the first has answered that it has a lease", () => {
+it("rejects a second process once the first has confirmed its lease", () => {
   const node = nodeOne();
   expect(node.receives(second, first)).toBe("later");
   node.answers({ process: "first", address: "n2:7401", holdsLease: true });

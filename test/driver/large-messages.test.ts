@@ -23,7 +23,7 @@ function echo(lost?: number): { outcome: CallOutcome<boolean> | undefined; queue
   n2.serve("data", ({ payload, reply }) => reply(payload));
   let outcome: CallOutcome<boolean> | undefined;
   const deadline = after(now, 1000);
-  const decode = (answer: Uint8Array): boolean => large.equals(answer);
+  const decode = (response: Uint8Array): boolean => large.equals(response);
   n1.call({ to: nodeId("n2"), method: "data", payload: large, deadline, decode }, (ended) => {
     outcome = ended;
   });
@@ -44,7 +44,7 @@ function echo(lost?: number): { outcome: CallOutcome<boolean> | undefined; queue
   return { outcome, queuedMax };
 }
 
-it("carries both directions in parts, with few in flight", () => {
+it("chunks requests and responses, with a bounded number of chunks in flight", () => {
   const { outcome, queuedMax } = echo();
   expect(outcome).toEqual({ kind: "answered", answer: true });
   expect(queuedMax).toBeLessThan(limits.messageBytesMax / 4);

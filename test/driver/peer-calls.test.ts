@@ -74,9 +74,9 @@ it("responds to a call once", () => {
   const server = echo(idOf("b"));
   requester.ask("hello");
   server.calls.receiveCall(n1, payloadOf(requester.sent[0]));
-  const answer = payloadOf(server.sent[0]);
-  requester.calls.receiveResponse(n2, answer);
-  requester.calls.receiveResponse(n2, answer);
+  const response = payloadOf(server.sent[0]);
+  requester.calls.receiveResponse(n2, response);
+  requester.calls.receiveResponse(n2, response);
   requester.pass(200);
   expect(requester.outcomes).toEqual([{ kind: "answered", answer: "hello" }]);
 });
@@ -133,15 +133,15 @@ it("passes a late response to its handler once", () => {
   requester.calls.call(listening, ({ kind }) => outcomes.push(kind));
   requester.pass(200);
   server.calls.receiveCall(n1, payloadOf(requester.sent[0]));
-  const answer = payloadOf(server.sent[0]);
-  requester.calls.receiveResponse(nodeId("n3"), answer);
+  const response = payloadOf(server.sent[0]);
+  requester.calls.receiveResponse(nodeId("n3"), response);
   expect(late).toEqual([]);
-  requester.calls.receiveResponse(n2, answer);
-  requester.calls.receiveResponse(n2, answer);
+  requester.calls.receiveResponse(n2, response);
+  requester.calls.receiveResponse(n2, response);
   expect([late, outcomes]).toEqual([["lease"], ["timed-out"]]);
 });
 
-it("reports a lost connection once, and still delivers the answer", () => {
+it("reports a lost connection once, and still delivers the response", () => {
   const [requester, server] = [processOf(idOf("a")), echo(idOf("b"))];
   requester.ask("hello");
   requester.link.lose(nodeId("n3"));
@@ -154,7 +154,7 @@ it("reports a lost connection once, and still delivers the answer", () => {
   expect(requester.outcomes).toEqual([{ kind: "answered", answer: "hello" }]);
 });
 
-it("reports an answer that the server's queue rejected, and no earlier or later one", () => {
+it("reports a response that the server's queue rejected, and no earlier or later one", () => {
   const [requester, server] = [processOf(idOf("a")), echo(idOf("b"))];
   for (const text of ["queued", "dropped", "in flight"]) requester.ask(text);
   server.calls.receiveCall(n1, payloadOf(requester.sent[0]));

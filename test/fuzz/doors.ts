@@ -25,7 +25,7 @@ const warmRounds = 5;
 const redisOffsets = [50, 150];
 
 /** The token of a new user who has database 1, and nothing else. */
-async function newStranger({ client }: BenchCluster): Promise<string> {
+async function newRestrictedUser({ client }: BenchCluster): Promise<string> {
   const { admin } = client;
   // The first namespace has all the memory.
   await admin.setNamespace("default", { max_bytes: "16mb" });
@@ -45,7 +45,7 @@ async function main(): Promise<void> {
   const [cert, key] = [join(folder, "node.pem"), join(folder, "node.key")];
   const [address = ""] = cluster.addresses;
   const ports = redisOffsets.map((offset) => basePort + offset);
-  const listeners = { redis: { ports, token: await newStranger(cluster) } };
+  const listeners = { redis: { ports, token: await newRestrictedUser(cluster) } };
   const target = { address, httpAddress: `127.0.0.1:${basePort + 100}`, cert, key, ...listeners };
   const { HOLDFAST_CA: ca = "", HOLDFAST_TOKEN: password = "" } = await cluster.environment();
   const tls = { ca: readFileSync(ca) };

@@ -56,11 +56,11 @@ async function afterLeaderChange<T>(send: (wire: Wire) => Promise<T>): Promise<T
   await cluster.untilWhole();
   cluster.signal(old, "SIGKILL");
   const rest = ids.filter((id) => id !== old);
-  const answers = await sendToAll(rest, send);
+  const responses = await sendToAll(rest, send);
   expect(await leaderNow()).not.toBe(old);
   cluster.restart(old);
   await cluster.untilWhole();
-  return [...answers, ...(await sendToAll(ids, send))];
+  return [...responses, ...(await sendToAll(ids, send))];
 }
 
 const change = ({ index, id }: cache.v1.AdminChange) => ({ index, id });
@@ -90,9 +90,9 @@ describe("a retried admin request", () => {
     const request = { name: "default", requestId: "flush-once", basisIndex };
     const send = (wire: Wire) => wire.call(admin.flushNamespace, request, callMs);
     const { generation } = await cluster.client.admin.namespace("default");
-    const answers = (await sendToAll(ids, send)).map(change);
+    const responses = (await sendToAll(ids, send)).map(change);
     const later = (await afterLeaderChange(send)).map(change);
-    expect(new Set([...answers, ...later].map(({ index }) => index)).size).toBe(1);
+    expect(new Set([...responses, ...later].map(({ index }) => index)).size).toBe(1);
     const { generation: after } = await cluster.client.admin.namespace("default");
     expect(after).toBe(generation + 1);
   });
@@ -104,9 +104,9 @@ describe("a retried admin request", () => {
     const request = { shard: 5, to: "", force: false, reason: "moved once" };
     const identified = { ...request, requestId: "hand-over-once", basisIndex };
     const send = (wire: Wire) => wire.call(admin.failoverShard, identified, callMs);
-    const answers = (await sendToAll(["n1", "n2"], send)).map(change);
+    const responses = (await sendToAll(["n1", "n2"], send)).map(change);
     const repeated = (await sendToAll(ids, send)).map(change);
-    expect(new Set([...answers, ...repeated].map(({ index }) => index)).size).toBe(1);
+    expect(new Set([...responses, ...repeated].map(({ index }) => index)).size).toBe(1);
     const [after] = await cluster.client.admin.shards([5]);
     expect(after?.record.primary?.node).not.toBe(before?.record.primary?.node);
     expect(await rowsOf("hand-over", "moved once")).toBe(1);
@@ -149,11 +149,11 @@ describe("a retried increment", () => {
       cluster.signal(victim, "SIGKILL");
       const rest = ids.filter((id) => id !== victim);
       const ready = () => eventually(() => send(wireOf(rest[0] ?? "")));
-      const answers = [await ready(), ...(await sendToAll(rest, send))];
-      for (const { value, version } of answers) {
+      const responses = [await ready(), ...(await sendToAll(rest, send))];
+      for (const { value, version } of responses) {
         expect({ value, version }).toEqual({ value: 105, version: first.version });
       }
-      const epoch = answers[0]?.fence?.epoch ?? 0;
+      const epoch = responses[0]?.fence?.epoch ?? 0;
       expect(epoch, "another epoch").toBeGreaterThan(first.fence?.epoch ?? 0);
       const next = { ...request, ...identity, requestSeq: 2 };
       expect((await wireOf(rest[1] ?? "").call(increment, next, callMs)).value).toBe(110);

@@ -68,11 +68,11 @@ it("serves reads, but no transaction, locally while the home region is paused", 
   }
   writer.disconnect();
   const readAll = async () => {
-    const answers = new Map<string, unknown>();
+    const responses = new Map<string, unknown>();
     for (const tag of tags) {
-      for (const read of reads) answers.set(`${tag} ${read}`, await send(near, tag, read));
+      for (const read of reads) responses.set(`${tag} ${read}`, await send(near, tag, read));
     }
-    return answers;
+    return responses;
   };
   // Until its replicas are filled, the region forwards reads to the home region.
   await eventually(async () => {

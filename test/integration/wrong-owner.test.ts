@@ -161,9 +161,9 @@ beforeEach(() => {
 describe("a node with a stale map", () => {
   it("forwards once, and passes on WRONG_OWNER with the new owner's record", () => {
     const { key, shard, from, to, behind } = disagree();
-    const answer = responseOf(send(behind, getOf(key), { mayForward: true, epoch: 0 }));
+    const response = responseOf(send(behind, getOf(key), { mayForward: true, epoch: 0 }));
     expect(stateOf(behind).shards[shard]?.primary?.node, "still behind").toBe(from);
-    const error = errorIn(answer);
+    const error = errorIn(response);
     expect(error).toMatchObject({ code: "WRONG_OWNER", outcome: "refused", retryable: true });
     const record = stateOf(to).shards[shard];
     expect(error.details).toMatchObject({
@@ -175,8 +175,8 @@ describe("a node with a stale map", () => {
       slots: record?.slots,
     });
     // The node waited for a newer shard map until the owner timeout expired.
-    expect(answer.elapsedMs).toBeGreaterThan(900);
-    expect(answer.elapsedMs).toBeLessThan(1200);
+    expect(response.elapsedMs).toBeGreaterThan(900);
+    expect(response.elapsedMs).toBeLessThan(1200);
   });
 
   it("answers from the new owner when its map catches up in time, and applies a write once", () => {
@@ -185,9 +185,9 @@ describe("a node with a stale map", () => {
     cluster.runFor(300);
     expect(pending()).toBeUndefined();
     cluster.network.mend(to, behind);
-    const answer = responseOf(pending);
-    expect(answer.executed).toMatchObject({ ok: true, reply: { kind: "increment", value: 1 } });
-    expect(answer.elapsedMs).toBeLessThan(1200);
+    const response = responseOf(pending);
+    expect(response.executed).toMatchObject({ ok: true, reply: { kind: "increment", value: 1 } });
+    expect(response.elapsedMs).toBeLessThan(1200);
   });
 });
 
@@ -195,19 +195,19 @@ describe("a node that receives a forwarded request", () => {
   it("refuses a second hop at once, reads and writes alike", () => {
     const { key, shard, from, to } = disagree();
     for (const request of [getOf(key), incrementOf(key)]) {
-      const answer = responseOf(send(from, request, { mayForward: false, epoch: 0 }));
-      const error = errorIn(answer);
+      const response = responseOf(send(from, request, { mayForward: false, epoch: 0 }));
+      const error = errorIn(response);
       expect(error).toMatchObject({ code: "WRONG_OWNER", outcome: "refused" });
       expect(error.details).toMatchObject({ shard, primary: to });
-      expect(answer.elapsedMs).toBeLessThan(50);
+      expect(response.elapsedMs).toBeLessThan(50);
     }
   });
 
   it("tells a client that routed by the old epoch about the new one", () => {
     const { key, shard, from, to, behind } = disagree();
     const old = stateOf(behind).shards[shard]?.epoch ?? 0;
-    const answer = responseOf(send(from, getOf(key), { mayForward: true, epoch: old }));
-    const error = errorIn(answer);
+    const response = responseOf(send(from, getOf(key), { mayForward: true, epoch: old }));
+    const error = errorIn(response);
     expect(error).toMatchObject({ code: "STALE_EPOCH", outcome: "refused" });
     expect(error.details).toMatchObject({ shard, primary: to });
   });

@@ -63,12 +63,12 @@ it.skipIf(isMissing)("runs every dashboard query and every alert", async () => {
   const prometheus = spawn("prometheus", [...flags, ...paths], { stdio: "ignore" });
   const send = async (query: string): Promise<unknown[]> => {
     const url = `http://${address}/api/v1/query?query=${encodeURIComponent(query)}`;
-    const answer = (await (await fetch(url)).json()) as {
+    const response = (await (await fetch(url)).json()) as {
       error?: string;
       data?: { result: unknown[] };
     };
-    expect([query, answer.error]).toEqual([query, undefined]);
-    return answer.data?.result ?? [];
+    expect([query, response.error]).toEqual([query, undefined]);
+    return response.data?.result ?? [];
   };
   try {
     const board = JSON.parse(

@@ -4,7 +4,7 @@ import { matchesRow } from "../../src/origin/inspector.js";
 
 const bytes = (value: unknown) => Buffer.from(JSON.stringify(value));
 const row = { id: 7, price: 12.5, at: "2026-01-02T03:04:05+00:00", tags: ["a"], name: null };
-const rich = {
+const manyTypes = {
   ...{ born: "1990-05-01", seen: "2026-01-02T03:04:05.5", worked: "08:00:00", photo: "\\x01" },
   ...{ friends: [5, 6], until: "infinity" },
 };
@@ -34,7 +34,7 @@ it("accepts driver-specific column formats", () => {
     ...{ worked: { hours: 8 }, photo: { type: "Buffer", data: [1] } },
     ...{ friends: ["5", "6"], until: null },
   };
-  const shown = { ...item, value: bytes(rich) };
+  const shown = { ...item, value: bytes(manyTypes) };
   expect(matchesRow(bytes(cached), shown)).toBe(true);
   for (const wrong of [
     { born: "1990-05-03T22:00:00.000Z" },

@@ -190,13 +190,13 @@ class Scenario {
 
   #message(message: RaftMessage, lost: boolean): void {
     this.#look();
-    if (this.#isBeat(message) && !this.#showHeartbeats) return;
+    if (this.#isHeartbeat(message) && !this.#showHeartbeats) return;
     const mark = lost ? "lost " : "";
     this.#say(`${mark}${message.from}->${message.to} ${messageText(message)}`);
   }
 
   /** Whether a message only shows that its sender is alive. */
-  #isBeat(message: RaftMessage): boolean {
+  #isHeartbeat(message: RaftMessage): boolean {
     switch (message.kind) {
       case "heartbeat":
       case "heartbeatReply":

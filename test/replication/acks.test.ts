@@ -73,7 +73,7 @@ it("acks large amounts immediately, since the primary's window is limited", () =
   expect(exchange()).toBe(1);
 });
 
-it("omits an ack only if the frame's acknowledgement tells the same primary the same", () => {
+it("omits an ack only if the frame's cumulative ack covers it for the same primary", () => {
   const { world, primary, backup } = pair();
   const appendOf = (key: string) => {
     primary.delete(key, world.instant);

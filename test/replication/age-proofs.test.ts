@@ -19,7 +19,7 @@ function at(shard: number, last: number, epochNumber = 7) {
 
 /** Two connected nodes, and their replicas' last sequence. */
 function pair(process = 5) {
-  const answers = new AgeResponses(incarnation(process));
+  const responder = new AgeResponses(incarnation(process));
   const proofs = new AgeProofs();
   let now = 0;
   let has = 0;
@@ -30,9 +30,9 @@ function pair(process = 5) {
     exchange(ms: number, positions: ReturnType<typeof at>[], isLost = false) {
       now = ms;
       const request = proofs.nextRequest(primary);
-      const answer = answers.respond(replica, request, positions, instant(now));
-      if (!isLost) proofs.take(primary, requestTime(), answer, instant(now));
-      return answer.positions.map(({ shard, last }) => [shard, last]);
+      const response = responder.respond(replica, request, positions, instant(now));
+      if (!isLost) proofs.take(primary, requestTime(), response, instant(now));
+      return response.positions.map(({ shard, last }) => [shard, last]);
     },
     reach: (last: number) => {
       has = last;

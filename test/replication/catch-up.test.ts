@@ -361,7 +361,7 @@ it("a replica that does not fit requests evictions, but not indefinitely", () =>
   expect(joining.replica.isOutOfMemory).toBe(false);
 });
 
-it("a quiet pair sends heartbeats only, about ten a second", () => {
+it("an idle primary and backup exchange only heartbeats, about ten per second", () => {
   const world = new World(1).formed("n1", "n2");
   world.run(500);
   const seen: ReplicationMessage["kind"][] = [];

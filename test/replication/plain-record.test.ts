@@ -50,7 +50,7 @@ const read = (bytes: Uint8Array) => new PlainReader(bytes, viewOf(bytes)).read(0
 const encodeGeneric = ({ sequence, time, record }: PlainItem) =>
   bytesOfRecord({ sequence, time, record });
 
-it("names the client that made it, so that a backup recognizes a retry", () => {
+it("includes the client id, so that a backup recognizes a retry", () => {
   for (const item of fc.sample(anyItem, 20)) {
     expect(read(written(item))?.clientId).toBe(item.clientId);
   }
@@ -68,7 +68,7 @@ it("encodes like the general codec and round-trips", () => {
   );
 });
 
-it("reads nothing that the general codec refuses or reads otherwise", () => {
+it("decodes nothing that the general codec rejects or decodes differently", () => {
   let readAll = 0;
   fc.assert(
     fc.property(anyItem, fc.nat(), fc.nat(255), fc.nat(3), (item, place, byte, cut) => {

@@ -1,5 +1,5 @@
-// A small deterministic world for one shard: real replicas over real stores, a network that loses,
-// repeats and reorders, and a control state that installs primaries and in-sync sets.
+// A small deterministic world for one shard: real replicas over real stores, a network that drops,
+// duplicates and reorders messages, and a control state that installs primaries and in-sync sets.
 import { encodeFrame } from "../../jepsen-like/world/encode-frame.js";
 import { Random } from "../../src/base/random.js";
 import { type Instant, instant } from "../../src/base/time.js";
@@ -131,14 +131,14 @@ export class World {
     return this.node(this.#shard.primary.node);
   }
 
-  /** Commits a change of the shard's record, and tells the nodes that listen. */
+  /** Commits a change of the shard's record, and delivers it to all nodes not in `deaf`. */
   commit(change: Partial<Shard>): void {
     this.#index++;
     this.#shard = { ...this.#shard, ...change, configVersion: configVersion(this.#index) };
     this.tellAll();
   }
 
-  /** Tells every node that listens the current record. */
+  /** Delivers the current shard record to all nodes not in `deaf`. */
   tellAll(): void {
     for (const [name, node] of this.nodes) {
       if (this.deaf.has(name)) continue;
@@ -195,7 +195,7 @@ export class World {
     while (this.now < end) this.step();
   }
 
-  /** One step: what is due arrives, deadlines pass, effects are carried out. */
+  /** Delivers due messages, fires timers and executes effects. */
   step(): void {
     this.now += 5;
     const due = this.#flights.filter((flight) => flight.arrives <= this.now);

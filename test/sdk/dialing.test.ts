@@ -68,9 +68,9 @@ it("reports a non-gRPC port with a consistent message", async () => {
   const { getStatus } = adminServiceDefinition;
   const send = async () => {
     const client = clientOf(address);
-    const answer = await queryNode(client, getStatus, {}, 2000);
+    const response = await queryNode(client, getStatus, {}, 2000);
     client.close();
-    return answer;
+    return response;
   };
   const why = "the server at that address does not speak gRPC";
   const at = "(2026-12-22T05:44:23.831Z)";

@@ -443,9 +443,9 @@ describe("a client", () => {
   it("reports a write in flight at close as indeterminate", async () => {
     const [key = ""] = cluster.keysOn("n1", 1);
     const node = cluster.node("n1");
-    let answer = (): void => undefined;
+    let respond = (): void => undefined;
     const gate = new Promise<void>((resolve) => {
-      answer = resolve;
+      respond = resolve;
     });
     await client.namespace("default").get(key);
     // Closing waits briefly for a response, which any node could send.
@@ -455,6 +455,6 @@ describe("a client", () => {
     await until("the write was sent", () => node.calls.some(({ method }) => method === "set"));
     await client.close();
     await failed;
-    answer();
+    respond();
   });
 });

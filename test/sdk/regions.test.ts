@@ -35,18 +35,18 @@ const { Status } = cache.v1.GetResponse;
 const { ReadMode: Mode } = cache.v1;
 const member = (id: string) => ({ node: nodeId(id), incarnation: incarnation(1) });
 
-type Asked = { readonly at: string; readonly operation: cache.v1.SessionOperation };
+type SentRequest = { readonly at: string; readonly operation: cache.v1.SessionOperation };
 type Reply = cache.v1.SessionResult.$Properties | "cut off" | "silent";
 
 const pingAny = async () => undefined;
 
 /** A client in region `us` of a cluster whose only shard has its primary in `eu`. */
 class World {
-  readonly asked: Asked[] = [];
+  readonly asked: SentRequest[] = [];
   readonly health = new NodeHealth();
   readonly router = new Router(["eu1:1"], this.health, { region: "us", zone: "" });
   readonly fallback = new Fallback();
-  answer: (asked: Asked) => Reply = () => ({ get: { status: Status.MISS, loadStamp: 5 } });
+  answer: (sent: SentRequest) => Reply = () => ({ get: { status: Status.MISS, loadStamp: 5 } });
   now = 1000;
   /** Whether an unresponsive primary responds to a presence check. */
   isBack = false;
@@ -118,10 +118,10 @@ class World {
     attempt.operation.write(request, fields);
     const [operation] = cache.v1.SessionRequest.decode(request.written).operations;
     if (operation === undefined) throw new Error("an empty frame");
-    const asked = { at: attempt.address, operation };
-    this.asked.push(asked);
+    const sent = { at: attempt.address, operation };
+    this.asked.push(sent);
     queueMicrotask(() => {
-      const answer = this.answer(asked);
+      const answer = this.answer(sent);
       if (answer === "silent") {
         this.health.silent(attempt.address, this.now, this.now);
         attempt.owner.overdue(attempt);
@@ -219,19 +219,19 @@ it("fails writes fast while its region is partitioned, and recovers afterwards",
 it("probes all other nodes in parallel once a node reports a partition", async () => {
   const others = ["eu1:1", "eu2:1", "ap1:1"];
   for (const reachable of [[], ["ap1:1"]]) {
-    const asked: string[] = [];
+    const sent: string[] = [];
     const reachability = new ClusterReachability({
       pingAny,
       health: new NodeHealth(),
       now: () => 1000,
       nodes: { addresses: ["us1:1", ...others], nearby: [], elsewhere: others },
       answers: async (address) => {
-        asked.push(address);
+        sent.push(address);
         return reachable.includes(address);
       },
     });
     expect(reachability.refused("us1:1")).toBe(false);
-    expect(asked).toEqual(others);
+    expect(sent).toEqual(others);
     await vi.advanceTimersByTimeAsync(0);
     expect(reachability.refused("us1:1")).toBe(reachable.length === 0);
     reachability.close();
@@ -261,14 +261,14 @@ it("trusts its region's partition reports until a remote node responds", async (
 
 it("does not mistake a local response for a remote one", async () => {
   const nearby = ["us1:1", "us2:1", "us3:1"];
-  const asked: string[] = [];
+  const sent: string[] = [];
   const reachability = new ClusterReachability({
     pingAny,
     health: new NodeHealth(),
     now: () => 1000,
     nodes: { addresses: [...nearby, "eu1:1"], nearby, elsewhere: ["eu1:1"] },
     answers: async (address) => {
-      asked.push(address);
+      sent.push(address);
       return address !== "eu1:1";
     },
   });
@@ -277,7 +277,7 @@ it("does not mistake a local response for a remote one", async () => {
   await vi.advanceTimersByTimeAsync(0);
   expect(reachability.refused("us2:1")).toBe(false);
   expect(reachability.refused("us3:1")).toBe(true);
-  expect(asked).toEqual(["eu1:1"]);
+  expect(sent).toEqual(["eu1:1"]);
   reachability.close();
 });
 
@@ -348,15 +348,19 @@ it("sends no remote read once all local nodes have reported a partition", async 
 it("stops waiting for a remote read once its region is known to be partitioned", () => {
   const { router } = new World("bounded");
   const reachability = { entry: undefined as string | undefined };
-  const inVain = (address: string, anyReplica: boolean) => {
+  const failedAttempt = (address: string, anyReplica: boolean) => {
     const parts = { router, reachability, settings: { timeoutMs: 5000 }, now: () => 0 };
     const silent = () => undefined;
     const run = new OperationRun(parts as never, { anyReplica } as never, {}, silent, silent);
     return run.isUnreachable({ address } as Attempt);
   };
-  expect(inVain("eu1:1", true)).toBe(false);
+  expect(failedAttempt("eu1:1", true)).toBe(false);
   reachability.entry = "us1:1";
-  const all = [inVain("eu1:1", true), inVain("us1:1", true), inVain("eu1:1", false)];
+  const all = [
+    failedAttempt("eu1:1", true),
+    failedAttempt("us1:1", true),
+    failedAttempt("eu1:1", false),
+  ];
   expect(all).toEqual([true, false, false]);
 });
 

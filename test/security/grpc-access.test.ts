@@ -123,10 +123,10 @@ function documented(): { door: string; allowed: Record<string, boolean> }[] {
   const [, ...who] = cells(lines[first] ?? "");
   const end = lines.indexOf("", first);
   return lines.slice(first + 2, end).map((line) => {
-    const [door = "", ...answers] = cells(line);
+    const [door = "", ...responses] = cells(line);
     return {
       door,
-      allowed: Object.fromEntries(who.map((one, at) => [one, answers[at] === "yes"])),
+      allowed: Object.fromEntries(who.map((one, at) => [one, responses[at] === "yes"])),
     };
   });
 }
@@ -195,12 +195,12 @@ function passes(client: Client, method: Method): Promise<boolean> {
   const identity = (bytes: Buffer): Buffer => bytes;
   const request = requestOf(method);
   const deadline = { deadline: Date.now() + 50_000 };
-  const isRejection = (answer: Buffer): boolean =>
-    refusals.some((code) => answer.includes(code)) && /Batch|Session/.test(path);
+  const isRejection = (response: Buffer): boolean =>
+    refusals.some((code) => response.includes(code)) && /Batch|Session/.test(path);
   return new Promise((resolve) => {
     if (!requestStream && !responseStream) {
-      client.makeUnaryRequest(path, identity, identity, request, deadline, (error, answer) => {
-        resolve(!isRefused(error) && !(answer !== undefined && isRejection(answer)));
+      client.makeUnaryRequest(path, identity, identity, request, deadline, (error, response) => {
+        resolve(!isRefused(error) && !(response !== undefined && isRejection(response)));
       });
       return;
     }
@@ -208,8 +208,8 @@ function passes(client: Client, method: Method): Promise<boolean> {
       ? client.makeBidiStreamRequest(path, identity, identity, deadline)
       : client.makeServerStreamRequest(path, identity, identity, request, deadline);
     call.on("error", (error: ServiceError) => resolve(!isRefused(error)));
-    call.on("data", (answer: Buffer) => {
-      resolve(!isRejection(answer));
+    call.on("data", (response: Buffer) => {
+      resolve(!isRejection(response));
       call.cancel();
     });
     if ("write" in call) (call as ClientDuplexStream<Buffer, Buffer>).write(request);
@@ -230,8 +230,8 @@ function passesAsFrames({ token, cert }: Shown, method: Method): Promise<boolean
       fallBack: () => void reject(new Error("the node does not speak frames")),
     });
     stream.listen({
-      frame: (answer) => {
-        resolve(!refusals.some((code) => answer.includes(code)));
+      frame: (response) => {
+        resolve(!refusals.some((code) => response.includes(code)));
         stream.end();
       },
       closed: ({ code }) => resolve(![...refusals, "UNIMPLEMENTED"].includes(status[code])),
@@ -395,8 +395,8 @@ it("lists, topology and metrics name only the namespaces that a user may see", a
   const send = (path: string): Promise<Buffer> =>
     new Promise((resolve, reject) => {
       const identity = (bytes: Buffer): Buffer => bytes;
-      client.makeUnaryRequest(path, identity, identity, Buffer.alloc(0), (error, answer) =>
-        error === null ? resolve(answer ?? Buffer.alloc(0)) : reject(error),
+      client.makeUnaryRequest(path, identity, identity, Buffer.alloc(0), (error, response) =>
+        error === null ? resolve(response ?? Buffer.alloc(0)) : reject(error),
       );
     });
   const paths = ["TopologyService/GetTopology", "ListNamespaces", "GetNamespaceStats"].map(pathOf);

@@ -86,8 +86,8 @@ async function waiters(token: string, name: string): Promise<Map<string, Listene
       const client = await cluster.redis(token, databases.shop, port);
       const id = await client.call("CLIENT", "ID");
       let reply = "";
-      void client.call(...request).then((answer) => {
-        reply = JSON.stringify(answer);
+      void client.call(...request).then((response) => {
+        reply = JSON.stringify(response);
       });
       using root = await cluster.redis(cluster.root, 0, port);
       await eventually(async () =>

@@ -38,8 +38,8 @@ async function repliesTo(args: readonly string[][]): Promise<string[]> {
 it("signs a client out with RESET", async () => {
   const { token } = await secure.admin.admin.users.newToken("admin");
   const get = ["GET", "absent"];
-  const answers = await repliesTo([["AUTH", token], get, ["RESET"], get, ["AUTH", token], get]);
-  expect(answers).toEqual(["+OK", "$-1", "+RESET", "-NOAUTH", "+OK", "$-1"]);
+  const responses = await repliesTo([["AUTH", token], get, ["RESET"], get, ["AUTH", token], get]);
+  expect(responses).toEqual(["+OK", "$-1", "+RESET", "-NOAUTH", "+OK", "$-1"]);
 });
 
 it("accepts a token with the username default, but not with another wrong username", async () => {
@@ -65,8 +65,8 @@ it("checks permissions on the database selected when a command runs", async () =
   const opened = [await signIn("reads", [reads]), get, ["SELECT", "5"], get, set];
   expect(await repliesTo(opened)).toEqual(["+OK", "-NOPERM", "+OK", "$-1", "-NOPERM"]);
   const both = await signIn("both", [reads, { role: "writer", namespaces: "default" }]);
-  const answers = await repliesTo([both, ["MULTI"], ["SELECT", "5"], get, set, ["EXEC"]]);
-  expect(answers.slice(-2)).toEqual(["-NOPERM", "-EXECABORT"]);
+  const responses = await repliesTo([both, ["MULTI"], ["SELECT", "5"], get, set, ["EXEC"]]);
+  expect(responses.slice(-2)).toEqual(["-NOPERM", "-EXECABORT"]);
   expect(await repliesTo([both, ["SELECT", "5"], get])).toEqual(["+OK", "+OK", "$-1"]);
 });
 

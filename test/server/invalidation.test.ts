@@ -92,9 +92,9 @@ it("traces near caches that the caller did not wait for", async () => {
 it("waits until a silent near cache can no longer serve, or reports it", async () => {
   const silent: ClientDuplexStream<Message, Message> = node.duplex("InvalidationService.Subscribe");
   silent.on("error", () => {});
-  let answers = 0;
+  let responses = 0;
   silent.on("data", (message: Message) => {
-    answers = Math.max(answers, Number(message["answers"]));
+    responses = Math.max(responses, Number(message["answers"]));
   });
   silent.write({ client_id: "silent", positions: [{ shard: 0 }] });
   let probe = 0;
@@ -102,7 +102,7 @@ it("waits until a silent near cache can no longer serve, or reports it", async (
   const probed = async (): Promise<number> => {
     const startedAt = performance.now();
     silent.write({ probe: ++probe });
-    await eventually(() => expect(answers).toBe(probe));
+    await eventually(() => expect(responses).toBe(probe));
     return startedAt;
   };
   // On a busy machine the probe alone may take the whole second, so retry it.

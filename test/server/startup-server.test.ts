@@ -14,9 +14,9 @@ it("closes even while a probe's handshake is pending", async () => {
     secured: (receive) => (socket) => onHandshake(() => receive(socket)),
   });
   const prober = connect(port, "127.0.0.1").on("error", () => undefined);
-  let answer = "";
+  let response = "";
   prober.on("data", (part) => {
-    answer += part;
+    response += part;
   });
   const gone = new Promise((resolve) => prober.once("close", resolve));
   const endHandshake = await handshake;
@@ -25,5 +25,5 @@ it("closes even while a probe's handshake is pending", async () => {
   endHandshake();
   prober.write("GET /readyz HTTP/1.1\r\nHost: localhost\r\n\r\n");
   await Promise.all([closed, gone]);
-  expect(answer).toBe("");
+  expect(response).toBe("");
 });

@@ -51,20 +51,20 @@ it.each(["release", "new primary", "seal"])("serves no more after a %s", (change
 
 it("neither acknowledges nor exposes an insync set before it is replicated", () => {
   const { plain, driver, get, set } = listener();
-  const answers: object[] = [];
+  const responses: object[] = [];
   plain.begin();
   const before = driver.replica.last();
   expect([set("a", "strict"), driver.replica.last()]).toEqual([false, before]);
   expect(set("a", "strict", true)).toBe(true);
   driver.fastPath.awaitReplicas(plain.item, instant(99), {
-    release: (version) => answers.push({ version }),
-    fail: (error) => answers.push({ error }),
+    release: (version) => responses.push({ version }),
+    fail: (error) => responses.push({ error }),
   });
   driver.settleReplies();
-  expect([get("strict"), answers]).toEqual([undefined, []]);
+  expect([get("strict"), responses]).toEqual([undefined, []]);
   driver.configure(shard(6, [self]), state, instant(20));
   driver.settleReplies();
-  expect(answers).toMatchObject([{ error: { message: "not enough in-sync replicas" } }]);
+  expect(responses).toMatchObject([{ error: { message: "not enough in-sync replicas" } }]);
   expect(set("b", "strict", true)).toBe(false);
 });
 

@@ -60,7 +60,7 @@ function pair(padding = "") {
 }
 
 describe("a batch of forwards", () => {
-  it("takes one call for up to 256 requests of a turn", () => {
+  it("uses one call for up to 256 requests per event loop turn", () => {
     const { add, settle, messages, calls } = pair();
     const keys = Array.from({ length: 300 }, (_, at) => `k${at}`);
     for (const [at, key] of keys.entries()) add(key, at);

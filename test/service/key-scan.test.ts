@@ -133,8 +133,8 @@ function listAll(shards: Shards, count: number, meanwhile: () => void): string[]
   do {
     let page: ScannedKeys | CacheError | undefined;
     const what = { namespace: "default", cursor, count, prefix: nothing, pattern: nothing };
-    scan.scan({ ...what, headBytes: 0 }, instant(1e9), (answer) => {
-      page = answer;
+    scan.scan({ ...what, headBytes: 0 }, instant(1e9), (response) => {
+      page = response;
     });
     while (page === undefined) {
       meanwhile();

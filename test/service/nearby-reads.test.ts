@@ -38,18 +38,18 @@ function region() {
     mapVersion: mapVersion(5),
   });
   const cutOff = { asking: false, asked: false };
-  let answer = (_question: Query): void => undefined;
+  let respond = (_question: Query): void => undefined;
   const node = (who: keyof typeof cutOff, calls: object): DataNode => {
     const clock = { now: () => instant(0) };
     return { clock, calls, map: () => map, isCutOff: () => cutOff[who], copyReads: 0 } as never;
   };
   const replicas = { read: () => undefined, readStale: () => old } as unknown as ReplicaReads;
-  const serve = (_method: string, handler: typeof answer): void => {
-    answer = handler;
+  const serve = (_method: string, handler: typeof respond): void => {
+    respond = handler;
   };
   new NearbyReads(node("asked", { serve }), replicas);
   const call = ({ payload, decode }: Call, done: (outcome: object) => void) =>
-    answer({ payload, reply: (bytes) => done({ kind: "answered", answer: decode(bytes) }) });
+    respond({ payload, reply: (bytes) => done({ kind: "answered", answer: decode(bytes) }) });
   const requester = new NearbyReads(node("asking", { serve: () => undefined, call }), replicas);
   const request: GetRequest = { kind: "get", namespace: "n", key: utf8("k"), readMode: "bounded" };
   const ask = (): string | undefined => {

@@ -61,10 +61,10 @@ function setUp() {
         line.calls++;
         if (!line.isUp) return false;
         const error = new CacheError("UNKNOWN_NAMESPACE", "the owner has answered");
-        const answer = forwardResponse.encode({ ok: false, error, shard: undefined });
+        const response = forwardResponse.encode({ ok: false, error, shard: undefined });
         const id = new Reader(payload).varint();
         queueMicrotask(() => {
-          calls.receiveResponse(to, new Writer().varint(id).raw(answer).finish());
+          calls.receiveResponse(to, new Writer().varint(id).raw(response).finish());
         });
         return true;
       },

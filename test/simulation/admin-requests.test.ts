@@ -19,8 +19,8 @@ function request(stage: Stage, node: SimNode, call: AdminCall): Changed | undefi
   const { process, clock, admin } = stage.running(node);
   process.run("client", () => {
     const deadline = instant(clock.now() + 3000);
-    call(admin, { requestId: "the same", basisIndex: 1, deadline }, (answer) => {
-      changed = answer;
+    call(admin, { requestId: "the same", basisIndex: 1, deadline }, (response) => {
+      changed = response;
     });
   });
   stage.eventually("an answer", () => changed !== undefined);
@@ -68,8 +68,8 @@ it("hands a shard over although its in-sync set changes during the request", () 
       basisIndex: 0,
       deadline: instant(clock.now() + 9000),
     };
-    admin.failoverShard(wanted, options, (answer) => {
-      changed = answer;
+    admin.failoverShard(wanted, options, (response) => {
+      changed = response;
     });
   });
   // Outlast the timeout for reads from an unresponsive leader, so that the request is decided.

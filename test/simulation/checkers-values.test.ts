@@ -48,15 +48,19 @@ const add = (delta: number, at: Entry["at"], answer?: Partial<Result>): Entry =>
   answer === undefined
     ? { action: { f: "increment", delta }, at: [at[0], never], ending: "info" }
     : { action: { f: "increment", delta }, at, answer };
-const get = (value: string | undefined, at: Entry["at"], answer: Partial<Result> = {}): Entry => ({
+const get = (
+  value: string | undefined,
+  at: Entry["at"],
+  response: Partial<Result> = {},
+): Entry => ({
   action: { f: "get" },
   at,
-  answer: { value, ...answer },
+  answer: { value, ...response },
 });
-const set = (value: string, at: Entry["at"], answer: Partial<Result>): Entry => ({
+const set = (value: string, at: Entry["at"], response: Partial<Result>): Entry => ({
   action: { f: "set", value },
   at,
-  answer: { stored: true, ...answer },
+  answer: { stored: true, ...response },
 });
 const loss = (toEpoch: number, keptThrough: number, shard = 0): Loss => ({
   shard: shard as ShardId,

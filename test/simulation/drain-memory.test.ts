@@ -31,8 +31,8 @@ function drain(pinnedMib: number, evictableMib: number): Changed | undefined {
   const { process, clock, resharding } = stage.running(stage.leader());
   process.run("client", () => {
     const options = { requestId: "", basisIndex: 0, deadline: instant(clock.now() + 5000) };
-    resharding.drainNode({ node: "n3", reason: "test" }, options, (answer) => {
-      changed = answer;
+    resharding.drainNode({ node: "n3", reason: "test" }, options, (response) => {
+      changed = response;
     });
   });
   stage.until("an answer", () => changed !== undefined);

@@ -9,13 +9,13 @@ function historyOf(
   ...done: readonly (readonly [action: Action, at: number, answer: Partial<Result>])[]
 ): History {
   const history = new History();
-  for (const [action, at, answer] of done) {
+  for (const [action, at, response] of done) {
     const key = action.f === "invalidate" ? "" : "k";
     const common = { client: 1, namespace: "n", insync: true, linearizable: true };
     const operation = history.begin({ ...common, key, action, invokedAt: at - 1 });
     operation.ending = "ok";
     operation.endedAt = at;
-    operation.answer = { version: 0, sequence: 0, shard: 0, epoch: 1, ...answer };
+    operation.answer = { version: 0, sequence: 0, shard: 0, epoch: 1, ...response };
   }
   return history;
 }
@@ -24,9 +24,9 @@ const put = (value: string, at: number, version: number) =>
   [{ f: "set", value } as const, at, { version, stored: true }] as const;
 
 function check(history: History, version: number, at: number): () => void {
-  const answer = { client: 1, namespace: "n", key: "k", value: `red:${version}`, tags: ["red"] };
+  const response = { client: 1, namespace: "n", key: "k", value: `red:${version}`, tags: ["red"] };
   const facts = { stalenessMs: 1000, shardOf: () => 0 };
-  return () => checkNearAnswers([{ ...answer, version, at }], history, facts);
+  return () => checkNearAnswers([{ ...response, version, at }], history, facts);
 }
 
 describe("a near cache read", () => {

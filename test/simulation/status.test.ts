@@ -48,8 +48,8 @@ it("refuses permanently only on leader-confirmed state", () => {
     process.run("client", () => {
       const options = { requestId: "", basisIndex: 0, deadline: instant(clock.now() + 3000) };
       const change = { name: "unknown", config: { eviction: "lfu" }, expectVersion: 0 };
-      admin.setNamespace(change, options, (answer) => {
-        changed = answer;
+      admin.setNamespace(change, options, (response) => {
+        changed = response;
       });
     });
     stage.eventually("an answer", () => changed !== undefined);

@@ -18,12 +18,12 @@ it("stores what each stream has sent, although its frame takes many turns", asyn
   const pool = new ChannelPool({ socket: () => ({ tls: undefined }) });
   const tags = Array.from({ length: 2000 }, (_, at) => at + 1);
   const names = ["a", "b", "c"];
-  let answers = 0;
+  let responses = 0;
   for (const name of names) {
     const stream = pool.requestStream(node.address);
     stream.listen({
       frame: (bytes) => {
-        answers += cache.v1.SessionResponse.decode(bytes).results.filter(({ set }) => set).length;
+        responses += cache.v1.SessionResponse.decode(bytes).results.filter(({ set }) => set).length;
       },
       closed: () => undefined,
     });
@@ -36,7 +36,7 @@ it("stores what each stream has sent, although its frame takes many turns", asyn
       stream.write(Buffer.from(frame), () => undefined);
     }
   }
-  await eventually(() => expect(answers).toBe(names.length * tags.length));
+  await eventually(() => expect(responses).toBe(names.length * tags.length));
   pool.close();
   await using client = await connect({ endpoints: [node.address] });
   for (const name of names) {

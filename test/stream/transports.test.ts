@@ -93,8 +93,8 @@ it("falls back to gRPC behind a proxy that speaks HTTP/2 itself", async () => {
   const proxy = createHttp2Server().on("stream", (inner, headers) => {
     const outer = upstream.request(headers).on("error", () => undefined);
     inner.on("error", () => undefined).pipe(outer);
-    outer.on("response", (answer) => {
-      inner.respond(answer);
+    outer.on("response", (response) => {
+      inner.respond(response);
       outer.pipe(inner);
     });
   });

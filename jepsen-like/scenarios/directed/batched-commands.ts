@@ -36,7 +36,7 @@ function serveRuns(stage: Stage, node: SimNode): void {
 }
 
 /** Forwards a write that gets no response, and returns the identity for its retry. */
-function forwardInVain(
+function forwardWithoutResponse(
   stage: Stage,
   node: SimNode,
   command: string,
@@ -80,7 +80,7 @@ const unanswered: Directed = {
     serveRuns(stage, primary);
     stage.drop({ from: primary, to: proxy, kind: "answer" });
     const commands = [`PEXPIRE ${key} 90000`, `DECRBY ${key} 7`, `PEXPIRE ${key} 90000 NX`];
-    const identities = commands.map((command) => forwardInVain(stage, proxy, command));
+    const identities = commands.map((command) => forwardWithoutResponse(stage, proxy, command));
     const applied = run(stage, primary, `GET ${key}`);
     stage.assume(applied === "-7", "the batches have run");
     stage.kill(primary);
@@ -105,7 +105,7 @@ const late: Directed = {
     run(stage, primary, `SET ${key} 1 PX 60000`);
     const held = stage.hold({ from: proxy, to: primary, kind: "call" });
     const command = `PEXPIRE ${key} 90000`;
-    run(stage, primary, command, forwardInVain(stage, proxy, command, held));
+    run(stage, primary, command, forwardWithoutResponse(stage, proxy, command, held));
     run(stage, primary, `PEXPIRE ${key} 30000`);
     held.release();
     stage.runFor(200);

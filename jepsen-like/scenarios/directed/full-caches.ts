@@ -12,7 +12,7 @@ import type { Stage } from "./stage.js";
 
 const mib = 1024 ** 2;
 const valueBytes = 16_000;
-/** So many values fit a node of 1 MiB. */
+/** The number of values that fit in 1 MiB of node memory. */
 const perMib = 56;
 const twoReplicas = { ...settingsForLease(1000), copies: 2 };
 const pool = { max_bytes: "auto", eviction: "lru" };
@@ -20,7 +20,7 @@ const pool = { max_bytes: "auto", eviction: "lru" };
 type Batch = {
   readonly namespace: string;
   readonly count: number;
-  /** The shards that the keys are in, in turn. Default: all. */
+  /** The shards to write to, round-robin. Default: all. */
   readonly shards?: readonly number[];
   readonly ttlMs?: number;
 };
@@ -97,7 +97,7 @@ function create(stage: Stage, name: string, config: Record<string, string>): voi
     admin.createNamespace({ name, config }, options, done);
   });
   stage.assume(isDone, `namespace ${name} can be created`);
-  // Wait until every primary runs it.
+  // Wait until every primary has applied the settings.
   stage.runFor(stage.settings.leaseMs);
 }
 
@@ -129,7 +129,7 @@ const unheardGrant: Directed = {
     create(stage, "pages", pool);
     const [deaf, busy, small] = [stage.node(1), stage.node(2), stage.node(3)];
     stage.hold({ from: small, to: deaf, kind: "memory" });
-    // Its reports still name the grant from before.
+    // Its reports still refer to the previous grant.
     for (let round = 0; round < 2; round++) {
       write(stage, { namespace: "pages", count: perMib, shards: [shardLedBy(stage, busy)] });
       if (round === 0)
@@ -177,7 +177,7 @@ const hotBesideFlood: Directed = {
   script(stage) {
     create(stage, "shop", pool);
     create(stage, "pages", pool);
-    // The hot shard takes its room from data that other primaries have left behind.
+    // The hot shard gets memory by evicting other primaries' cold data.
     write(stage, { namespace: "pages", count: 2 * perMib });
     const hot: string[] = [];
     for (let round = 0; round < 15; round++) {

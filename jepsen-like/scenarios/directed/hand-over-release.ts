@@ -20,7 +20,7 @@ import {
 import type { Stage } from "./stage.js";
 
 /** Stops new commits from reaching the primary, but not the other nodes. */
-function keepFromLearning(stage: Stage, { leader, primary }: Cast) {
+function withholdCommits(stage: Stage, { leader, primary }: Cast) {
   return stage.hold({ from: leader, to: primary, kind: "raft" });
 }
 
@@ -49,7 +49,7 @@ const withoutRelease: Directed = {
   rule: "§7 no Transfer before the leader itself heard the Release",
   script(stage) {
     const cast = castOf(stage);
-    const unaware = keepFromLearning(stage, cast);
+    const unaware = withholdCommits(stage, cast);
     stage.handOver(cast.shard, cast.backups[0]);
     stage.runFor(400);
     unaware.release();
@@ -78,7 +78,7 @@ const reads: Directed = {
     stage.set(key);
     stage.handOver(shard, backups[0]);
     untilAsked(stage, cast);
-    const unaware = keepFromLearning(stage, cast);
+    const unaware = withholdCommits(stage, cast);
     for (let i = 0; i < 8; i++) {
       send(stage, primary, { kind: "data", request: getRequest(key), epoch: 0 });
       stage.runFor(20);
@@ -95,7 +95,7 @@ const notHeard: Directed = {
     const cast = castOf(stage);
     stage.handOver(cast.shard, cast.backups[0]);
     untilAsked(stage, cast);
-    const unaware = keepFromLearning(stage, cast);
+    const unaware = withholdCommits(stage, cast);
     stage.until("a release", () => hasReleased(stage, cast));
     // A confirmation would also bring the newer map.
     const { leader, primary } = cast;
@@ -134,7 +134,7 @@ const heldReplies: Directed = {
     stage.handOver(shard, backups[0]);
     const { driver, process } = stage.running(primary);
     stage.until("the end of a lease", () => !process.observe(() => driver.holdsLease()));
-    const unaware = keepFromLearning(stage, cast);
+    const unaware = withholdCommits(stage, cast);
     late.release();
     stage.until("a release", () => hasReleased(stage, cast));
     grants.flush();

@@ -80,10 +80,10 @@ const endsBetween: Directed = {
   script(stage) {
     begin(stage);
     const abroad = stage.region("us");
-    const votesAbroad = () => abroad.filter(({ id }) => votersOf(stage).includes(id)).length;
+    const remoteVotes = () => abroad.filter(({ id }) => votersOf(stage).includes(id)).length;
     const [asked = stage.node(3)] = abroad;
     askFor(stage, asked, "us");
-    stage.until("votes that move", () => votesAbroad() === 2);
+    stage.until("votes that move", () => remoteVotes() === 2);
     stage.kill(asked);
     stage.runFor(500);
     stage.assume(homeOf(stage) === "eu", "home has not moved yet");

@@ -78,7 +78,7 @@ function isPausing(stage: Stage): boolean {
 function justBeforeMerge(stage: Stage, act: () => void): void {
   // The leader's messages to itself cannot be delayed.
   for (const id of parts.filter((one) => stage.primary(one) === stage.leader())) {
-    handAround(stage, id, 1);
+    handOverRepeatedly(stage, id, 1);
   }
   beginMerge(stage);
   const late = stage.hold({ lease: ({ kind }) => kind === "release-request" });
@@ -102,7 +102,7 @@ function versionOf(stage: Stage, request: DataRequest, at = stage.leader()): Seq
 }
 
 /** Hands a shard over repeatedly, so that its epoch is ahead of the others. */
-function handAround(stage: Stage, shard: number, times: number): void {
+function handOverRepeatedly(stage: Stage, shard: number, times: number): void {
   for (let turn = 0; turn < times; turn++) {
     handTo(stage, shard, castOfShard(stage, shard).backups[0]);
   }
@@ -113,7 +113,7 @@ const carriesAll: Directed = {
   rule: "§7 a merged shard has the items, versions and outcomes of requests of its parts",
   knobs,
   script(stage) {
-    handAround(stage, 1, 4);
+    handOverRepeatedly(stage, 1, 4);
     const values = fill(stage);
     const requests = parts.map((id) => {
       return setRequest(stage.keyIn(id, "again"), "once", {
@@ -408,7 +408,7 @@ function struck(phase: string, strike: string): Directed {
     rule: `§7 a merge that is ${phase} ends, and nothing is lost: ${strike}`,
     knobs,
     script(stage) {
-      if (stage.primary(1) === stage.primary(0)) handAround(stage, 1, 1);
+      if (stage.primary(1) === stage.primary(0)) handOverRepeatedly(stage, 1, 1);
       const values = fill(stage);
       beginMerge(stage);
       stage.until(`a merge that is ${phase}`, () => phases[phase]?.(stage) === true);

@@ -43,7 +43,7 @@ function runningAt({ running }: SimNode): number {
 }
 
 /** Concurrent callers and their outcomes. */
-class Crowd {
+class Callers {
   readonly #stage: Stage;
   readonly callers: readonly SimCaller[];
   readonly ends: Record<CallEnd, number> = { cached: 0, loaded: 0, absent: 0, failed: 0, busy: 0 };
@@ -89,7 +89,7 @@ const coldStart: Directed = {
     open(stage, { origin_concurrency: "6" });
     const { origin } = stage.cluster;
     origin.loadMs = 20;
-    const crowd = new Crowd(stage, 400);
+    const crowd = new Callers(stage, 400);
     crowd.ask(200, "cold");
     const { busy, failed } = crowd.finish();
     stage.demand(busy + failed === 0, "load", `${busy} callers got no turn, and ${failed} failed`);
@@ -104,7 +104,7 @@ const fewerThanNodes: Directed = {
   script(stage) {
     open(stage, { origin_concurrency: "1" });
     stage.cluster.origin.loadMs = 10;
-    const crowd = new Crowd(stage, 60);
+    const crowd = new Callers(stage, 60);
     // More than one turn's work at each node.
     for (const round of [1, 2, 3, 4, 5]) crowd.ask(60, `turns-${round}`, 9000);
     const { busy, failed } = crowd.finish();
@@ -134,7 +134,7 @@ function loadsDuring(name: string, ...changes: readonly Change[]): Directed {
       if (other !== undefined && stage.primary(1) !== other) handTo(stage, 1, other);
       const { origin } = stage.cluster;
       origin.loadMs = 4000;
-      const crowd = new Crowd(stage, 12);
+      const crowd = new Callers(stage, 12);
       crowd.ask(12, "slow", 20_000);
       stage.eventually("all loads", () => origin.running === 12);
       for (const change of changes) {
@@ -168,7 +168,7 @@ const killed: Directed = {
     open(stage, { origin_concurrency: "4", origin_timeout: "12s" });
     const { origin } = stage.cluster;
     origin.loadMs = 10_000;
-    const crowd = new Crowd(stage, 60);
+    const crowd = new Callers(stage, 60);
     crowd.ask(60, "slow", 30_000);
     stage.runFor(500);
     for (let death = 0; death < 3; death++) {
@@ -196,7 +196,7 @@ const slow: Directed = {
   script(stage) {
     open(stage, { origin_concurrency: "6", origin_adaptive: "true" });
     const { origin } = stage.cluster;
-    const crowd = new Crowd(stage, 100);
+    const crowd = new Callers(stage, 100);
     origin.loadMs = 20;
     crowd.ask(100, "usual");
     crowd.finish();
@@ -217,7 +217,7 @@ const silent: Directed = {
     open(stage, { origin_concurrency: "6", origin_timeout: "500ms", ttl_grace: "1m" });
     const { origin } = stage.cluster;
     origin.loadMs = Number.POSITIVE_INFINITY;
-    const crowd = new Crowd(stage, 100);
+    const crowd = new Callers(stage, 100);
     crowd.ask(100, "silent", 4000);
     const { absent, cached, loaded } = crowd.finish();
     stage.demand(absent + cached + loaded === 0, "load", "a load that failed was an answer");
@@ -234,7 +234,7 @@ const silent: Directed = {
 };
 
 /** Within ten seconds every caller is served in a second. */
-function backToNormal(stage: Stage, crowd: Crowd): void {
+function backToNormal(stage: Stage, crowd: Callers): void {
   const since = stage.now;
   for (let round = 0; ; round++) {
     crowd.ask(20, `after-${round}`, 1000);
@@ -251,7 +251,7 @@ const cacheLost: Directed = {
   script(stage) {
     open(stage, { origin_rate: "300" });
     const { origin } = stage.cluster;
-    const crowd = new Crowd(stage, 1000);
+    const crowd = new Callers(stage, 1000);
     crowd.ask(1000, "warm", 15_000);
     crowd.finish();
     // Now each of them has loaded, and knows its share of the budget.

@@ -25,7 +25,7 @@ function copied(stage: Stage, node: SimNode): () => void {
 }
 
 /** The same leader sends the missing entries, and n3's repeated requests do not fill its log. */
-function givenAgain(stage: Stage): void {
+function entriesResent(stage: Stage): void {
   const [n1, n3] = [stage.node(1), stage.node(3)];
   const restore = copied(stage, n3);
   for (let i = 0; i < 5; i++) propose(stage, n1);
@@ -78,7 +78,7 @@ function noCampaign(stage: Stage): void {
 }
 
 export const olderDiskScenarios: readonly Directed[] = [
-  { name: "raft-older-disk-is-fed", rule: "§3 R7", script: givenAgain },
+  { name: "raft-older-disk-is-fed", rule: "§3 R7", script: entriesResent },
   { name: "raft-older-disk-does-not-vote", rule: "§3 R7", script: noVote },
   { name: "raft-older-disk-does-not-campaign", rule: "§3 R7", script: noCampaign },
 ];

@@ -50,7 +50,7 @@ function sides(stage: Stage): { home: SimNode[]; abroad: SimNode[] } {
   return { home, abroad: stage.others(...home) };
 }
 
-function isServedAbroad(stage: Stage, shard: number): boolean {
+function isServedRemotely(stage: Stage, shard: number): boolean {
   return sides(stage).abroad.some((node) => stage.serves(node, shard));
 }
 
@@ -88,7 +88,7 @@ const survives: Directed = {
     const values = keys.map((key) => stage.set(key));
     const killedAt = stage.now;
     for (const node of home) stage.kill(node);
-    const isServed = () => [0, 1].every((shard) => isServedAbroad(stage, shard));
+    const isServed = () => [0, 1].every((shard) => isServedRemotely(stage, shard));
     stage.eventually("heirs in another region", isServed, 10_000);
     const answers = keys.map((key) => stage.get(key, { at: abroad }));
     stage.demand(`${answers}` === `${values}`, "I10", `${answers} is left of ${values}`);
@@ -576,7 +576,7 @@ function deleteAndVanish(stage: Stage, key: string): void {
   stage.assume(ending === "ok", "home acknowledges a delete");
   stage.cut(home, abroad);
   for (const rule of rules) rule.discard();
-  stage.eventually("a follower that leads", () => isServedAbroad(stage, 0), 30_000);
+  stage.eventually("a follower that leads", () => isServedRemotely(stage, 0), 30_000);
 }
 
 const lossy = threeRegions({ regionPatienceMs: 3000, onHomeLost: "stale" });

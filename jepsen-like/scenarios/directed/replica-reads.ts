@@ -46,7 +46,7 @@ function roleOf(attempt: Attempt): string | undefined {
 }
 
 /** Reads at a replica until it serves the read locally. */
-function untilItAnswers(stage: Stage, replica: SimNode, key: string): void {
+function untilServedLocally(stage: Stage, replica: SimNode, key: string): void {
   for (let tries = 0; tries < 20; tries++) {
     if (roleOf(call(stage, replica, boundedGet(key))) === "backup") return;
     stage.runFor(20);
@@ -68,7 +68,7 @@ const age: Directed = {
     const [replica] = backups;
     const key = stage.keyIn(shard);
     const old = stage.set(key, { at: [primary] });
-    untilItAnswers(stage, replica, key);
+    untilServedLocally(stage, replica, key);
     stage.drop({ from: primary, to: replica, replication: aboutShard(shard) });
     stage.drop({ from: replica, to: primary, kind: "call" });
     stage.set(key, { at: [primary] });
@@ -85,7 +85,7 @@ const asked: Directed = {
     const [replica] = backups;
     const key = stage.keyIn(shard);
     const old = stage.set(key, { at: [primary] });
-    untilItAnswers(stage, replica, key);
+    untilServedLocally(stage, replica, key);
     const answers = stage.hold({ from: primary, to: replica, kind: "answer" });
     stage.until("an answer on its way", () => answers.held.length > 0);
     stage.drop({ from: primary, to: replica, replication: aboutShard(shard) });
@@ -104,7 +104,7 @@ const behind: Directed = {
     const [replica] = backups;
     const key = stage.keyIn(shard);
     const old = stage.set(key, { at: [primary] });
-    untilItAnswers(stage, replica, key);
+    untilServedLocally(stage, replica, key);
     stage.drop({ from: primary, to: replica, replication: aboutShard(shard) });
     stage.set(key, { at: [primary] });
     stage.runFor(maxStalenessMs);
@@ -120,7 +120,7 @@ const asleep: Directed = {
     const [replica] = backups;
     const key = stage.keyIn(shard);
     const old = stage.set(key, { at: [primary] });
-    untilItAnswers(stage, replica, key);
+    untilServedLocally(stage, replica, key);
     stage.cut([replica], stage.others(replica));
     stage.runFor(5);
     stage.assume(replica.sleep(), "the machine falls asleep");
@@ -139,7 +139,7 @@ const leftBehind: Directed = {
     const [replica] = backups;
     const key = stage.keyIn(shard);
     const old = stage.set(key, { at: [primary] });
-    untilItAnswers(stage, replica, key);
+    untilServedLocally(stage, replica, key);
     // The replica reaches only the primary, which hands the shard over.
     stage.cut([replica], stage.others(replica, primary));
     handTo(stage, shard, leader);
@@ -156,10 +156,10 @@ const ownPast: Directed = {
     const { shard, primary, backups } = castOf(stage);
     const [replica] = backups;
     const key = stage.keyIn(shard, "bare");
-    writeAlone(stage, primary, key, "first");
+    writeUnreplicated(stage, primary, key, "first");
     stage.runFor(50);
     stage.drop({ from: primary, to: replica, replication: aboutShard(shard) });
-    const atLeast = writeAlone(stage, primary, key, "second");
+    const atLeast = writeUnreplicated(stage, primary, key, "second");
     const request = { kind: "get", namespace: "strict", key: utf8(key), atLeast } as const;
     const value = valueIn(call(stage, replica, { ...request, readMode: "any" }));
     stage.demand(value === "second", "I18", `a client wrote second and reads ${value}`);
@@ -185,7 +185,7 @@ const deposed: Directed = {
     const key = stage.keyIn(shard);
     const old = stage.set(key, { at: [primary] });
     settle(stage);
-    untilItAnswers(stage, replica, key);
+    untilServedLocally(stage, replica, key);
     const inside = stage.others(primary, replica);
     stage.cut([primary, replica], inside);
     successor(stage, shard, primary);
@@ -196,7 +196,7 @@ const deposed: Directed = {
 };
 
 /** Writes only to the primary, and returns the sequence that the writer's session has seen. */
-function writeAlone(stage: Stage, primary: SimNode, key: string, value: string): Sequence {
+function writeUnreplicated(stage: Stage, primary: SimNode, key: string, value: string): Sequence {
   const attempt = call(stage, primary, setRequest(key, value, { writeConcern: "async" }));
   const reply = attempt.kind === "reply" ? attempt.reply : undefined;
   stage.assume(reply?.kind === "set" && reply.status === "STORED", `${key} is written`);
@@ -210,10 +210,10 @@ const ownWrites: Directed = {
     const { shard, primary, backups } = castOf(stage);
     const [replica] = backups;
     const key = stage.keyIn(shard, "bare");
-    writeAlone(stage, primary, key, "first");
+    writeUnreplicated(stage, primary, key, "first");
     stage.runFor(50);
     stage.drop({ from: primary, to: replica, replication: aboutShard(shard) });
-    const seen = writeAlone(stage, primary, key, "second");
+    const seen = writeUnreplicated(stage, primary, key, "second");
     const value = valueIn(call(stage, replica, sessionGet(key, seen)));
     stage.demand(value === "second", "I18", `a session wrote second and reads ${value}`);
   },
@@ -225,10 +225,10 @@ const lost: Directed = {
   script(stage) {
     const { shard, primary } = castOf(stage);
     const key = stage.keyIn(shard, "bare");
-    writeAlone(stage, primary, key, "first");
+    writeUnreplicated(stage, primary, key, "first");
     settle(stage);
     stage.drop({ from: primary, replication: aboutShard(shard) });
-    const seen = writeAlone(stage, primary, key, "second");
+    const seen = writeUnreplicated(stage, primary, key, "second");
     stage.kill(primary);
     const next = successor(stage, shard, primary);
     const answer = answerText(call(stage, next, sessionGet(key, seen)));
@@ -246,10 +246,10 @@ const wroteSince: Directed = {
     const token = new SessionToken();
     settle(stage);
     stage.drop({ from: primary, replication: aboutShard(shard) });
-    token.note(slots, writeAlone(stage, primary, key, "lost"));
+    token.note(slots, writeUnreplicated(stage, primary, key, "lost"));
     stage.kill(primary);
     const next = successor(stage, shard, primary);
-    token.note(slots, writeAlone(stage, next, other, "there"));
+    token.note(slots, writeUnreplicated(stage, next, other, "there"));
     const answer = answerText(call(stage, next, sessionGet(key, ...token.all(slotOf(utf8(key))))));
     stage.demand(answer === "WRITE_LOST", "I18", `a lost write is answered with ${answer}`);
   },
@@ -264,7 +264,7 @@ const notYetLost: Directed = {
     settle(stage);
     stage.cut([primary], stage.others(primary));
     const next = successor(stage, shard, primary);
-    const seen = writeAlone(stage, next, key, "there");
+    const seen = writeUnreplicated(stage, next, key, "there");
     const answer = answerText(call(stage, primary, sessionGet(key, seen)));
     stage.demand(answer !== "WRITE_LOST", "I18", "a deposed primary calls a write lost");
   },

@@ -11,7 +11,7 @@ import type { Stage } from "./stage.js";
 const twoReplicas = { settings: { ...settingsForLease(1000), copies: 2 } };
 
 /** A replica that the primary removed from the set, and the rule that keeps it from coming back. */
-function shrinkOut(stage: Stage, shard: number, primary: SimNode, backup: SimNode) {
+function removeFromInSync(stage: Stage, shard: number, primary: SimNode, backup: SimNode) {
   const rule = stage.drop({ from: primary, to: backup, replication: aboutShard(shard) });
   stage.set(stage.keyIn(shard, "alone"), { at: [primary] });
   stage.until("a shrink", () => !isInSync(stage, shard, backup));
@@ -32,7 +32,7 @@ const unresolved: Directed = {
   script(stage) {
     const { shard, primary, leader, backups } = castOf(stage);
     const [backup] = backups;
-    const rule = shrinkOut(stage, shard, primary, backup);
+    const rule = removeFromInSync(stage, shard, primary, backup);
     const proposals = stage.hold({ from: primary, to: leader, kind: "call" });
     rule.discard();
     stage.until("an addition", () => proposals.held.length > 0);
@@ -50,7 +50,7 @@ const unresolved: Directed = {
 
 /** A returning replica gets the frames of records one by one, each with one write. */
 function comeBack(stage: Stage, shard: number, primary: SimNode, backup: SimNode) {
-  const rule = shrinkOut(stage, shard, primary, backup);
+  const rule = removeFromInSync(stage, shard, primary, backup);
   const frames = stage.hold({ from: primary, to: backup, replication: recordsOf(shard) });
   rule.discard();
   stage.until("a frame of records", () => frames.held.length > 0);
@@ -97,7 +97,7 @@ const late: Directed = {
   script(stage) {
     const { shard, primary, leader, backups } = castOf(stage);
     const [backup] = backups;
-    const rule = shrinkOut(stage, shard, primary, backup);
+    const rule = removeFromInSync(stage, shard, primary, backup);
     const proposals = stage.hold({ from: primary, to: leader, kind: "call" });
     rule.discard();
     stage.until("an addition", () => proposals.held.length > 1);
@@ -105,7 +105,7 @@ const late: Directed = {
     proposals.discard();
     for (const sent of rest) stage.cluster.network.deliver(sent);
     stage.until("the addition", () => isInSync(stage, shard, backup));
-    shrinkOut(stage, shard, primary, backup);
+    removeFromInSync(stage, shard, primary, backup);
     if (first !== undefined) stage.cluster.network.deliver(first);
     dieOnceInSync(stage, shard, primary, backup);
   },

@@ -269,7 +269,7 @@ export class Stage {
   }
 
   /** Runs an admin request at a node until it is answered; true = it succeeded. */
-  admin(node: SimNode, what: string, ask: AdminAsk): boolean {
+  admin(node: SimNode, what: string, ask: AdminCall): boolean {
     let ok: boolean | undefined;
     const { process, clock, admin } = this.running(node);
     process.run("client", () => {
@@ -515,7 +515,7 @@ export class Stage {
 
 type Asks = { readonly print?: ((line: string) => void) | undefined };
 
-type AdminAsk = (
+type AdminCall = (
   admin: AdminService,
   options: Parameters<AdminService["createNamespace"]>[1],
   done: Parameters<AdminService["createNamespace"]>[2],

@@ -112,7 +112,7 @@ const oneLeft = "`us` or its link to `eu`, with `survive=region` and a witness";
 const withWitness = threeRegions({ survive: "region", regionPatienceMs: 4000 }, "ap");
 
 /** Home times out waiting for `us`, which keeps its items. Returns the value that only home has. */
-function goOnAlone(stage: Stage, key: string): string {
+function continueWithoutRegion(stage: Stage, key: string): string {
   stage.cut(stage.region("us"), stage.region("eu"));
   const write = () => answerText(call(stage, stage.primary(0), setRequest(key, stage.value())));
   stage.runFor(3500);
@@ -134,7 +134,7 @@ const alone: Play = {
   knobs: withWitness,
   script(stage) {
     const [key = ""] = fill(stage).keys();
-    const value = goOnAlone(stage, key);
+    const value = continueWithoutRegion(stage, key);
     for (const region of ["eu", "ap"]) {
       const answer = stage.get(key, { at: stage.region(region) });
       stage.demand(answer === value, "I22", `${region} finds ${answer}, not ${value}`);
@@ -155,7 +155,7 @@ const lostMeanwhile: Play = {
   knobs: withWitness,
   script(stage) {
     const [key = ""] = fill(stage).keys();
-    goOnAlone(stage, key);
+    continueWithoutRegion(stage, key);
     const us = stage.region("us");
     for (const to of us) stage.drop({ to, kind: "replication" });
     stage.mend(us, stage.region("eu"));

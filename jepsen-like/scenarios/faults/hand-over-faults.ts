@@ -40,16 +40,16 @@ export function soonAfterHandOver(
   const { cluster, random } = context;
   const begun = handOver(context);
   if (begun === undefined) return undefined;
-  const striker = new Striker(cluster);
+  const delayedFault = new DelayedFault(cluster);
   cluster.scheduler.after(random.float() * random.pick([2, 10, 60]), () => {
     const whom = random.pick([
       () => cluster.leader(),
       () => somePrimary(context),
       () => anyNode(context),
     ]);
-    striker.strike(() => strike(whom()));
+    delayedFault.strike(() => strike(whom()));
   });
-  return { whom: begun.whom, undo: () => striker.end() };
+  return { whom: begun.whom, undo: () => delayedFault.end() };
 }
 
 /** How often the phase of a handover is checked, in true milliseconds. */
@@ -64,10 +64,10 @@ export function pauseInPhase(context: FaultContext, phase: HandOverPhase): Begun
   const from = cluster.primaryOf(shard);
   const before = cluster.control.newest.operationsBegun;
   if (from === undefined || !ask(context, shard)) return undefined;
-  const striker = new Striker(cluster);
+  const delayedFault = new DelayedFault(cluster);
   const until = cluster.now + phaseAwaitedMs;
   const look = (): void => {
-    if (striker.over || cluster.now > until) return;
+    if (delayedFault.over || cluster.now > until) return;
     const operation = operationAfter(cluster, before, shard);
     if (operation === undefined || phaseOf(operation, from) !== phase) {
       cluster.scheduler.after(pollMs, look);
@@ -77,10 +77,10 @@ export function pauseInPhase(context: FaultContext, phase: HandOverPhase): Begun
     const target = cluster.nodes.get(operation.to.node);
     // There may be no leader just now.
     const whom = random.pick([() => from, () => target, () => cluster.leader()]);
-    striker.strike(() => pause(context, whom()));
+    delayedFault.strike(() => pause(context, whom()));
   };
   look();
-  return { whom: `shard ${shard}, ${phase}`, undo: () => striker.end() };
+  return { whom: `shard ${shard}, ${phase}`, undo: () => delayedFault.end() };
 }
 
 function operationAfter(
@@ -106,7 +106,7 @@ function phaseOf(operation: HandOverRecord, from: SimNode): HandOverPhase | unde
 }
 
 /** A second fault that follows later, unless the first has ended by then. */
-class Striker {
+class DelayedFault {
   readonly #cluster: SimCluster;
   #over = false;
   #undo = nothingToUndo;

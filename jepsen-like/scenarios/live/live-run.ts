@@ -274,10 +274,10 @@ export class LiveRun {
     const sameLeader = before?.leader === after?.leader && before?.term === after?.term;
     const leases = [cluster.options.leaseMs, leaseBefore, await cluster.operator.leaseMs()];
     const leaseMs = Math.max(...leases.map((lease) => lease ?? 0));
-    this.#noteCutOff(outcome, { installedAt, undoneAt, leaseMs, sameLeader, led });
+    this.#recordPartition(outcome, { installedAt, undoneAt, leaseMs, sameLeader, led });
   }
 
-  #noteCutOff(
+  #recordPartition(
     { cutOff }: Installed,
     seen: {
       readonly installedAt: number;

@@ -48,7 +48,7 @@ const operationMsMax = 3000;
 const retryPauseMs = 40;
 /** The number of attempts that an impatient client abandons early, and their timeout. */
 const hastyAttempts = 2;
-const hastyMs = [1, 6] as const;
+const shortDeadlinesMs = [1, 6] as const;
 const mapMsMax = 300;
 
 export class LiveClient implements Disposable {
@@ -165,7 +165,7 @@ export class LiveClient implements Disposable {
   #attemptMs({ deadline, intent, operation }: Run): number {
     const { random, world, attemptMs } = this.#options;
     const hasShortTimeout = intent.hasty === true && operation.attempts <= hastyAttempts;
-    const [shortest, longest] = hasShortTimeout ? hastyMs : attemptMs;
+    const [shortest, longest] = hasShortTimeout ? shortDeadlinesMs : attemptMs;
     const ms = shortest + random.float() * (longest - shortest);
     return Math.max(1, Math.min(ms, deadline - world.now()));
   }

@@ -25,7 +25,7 @@ export type LiveClusterOptions = {
 const memory = "512mb";
 const pollMs = 50;
 /** How often to ask a busy machine for possible victims. */
-const asksMax = 5;
+const attemptsMax = 5;
 
 export class LiveCluster implements AsyncDisposable {
   readonly options: LiveClusterOptions;
@@ -99,14 +99,14 @@ export class LiveCluster implements AsyncDisposable {
 
   /** The leader of the control plane, if any node knows it. */
   async leader(): Promise<LiveNode | undefined> {
-    const status = await insist(() => this.operator.status());
+    const status = await retryUntilSuccess(() => this.operator.status());
     return this.nodes.get(status?.leader ?? "");
   }
 
   /** The nodes with primaries, with their shards. */
   async primaries(): Promise<ReadonlyMap<string, readonly ShardView[]>> {
     const led = new Map<string, ShardView[]>();
-    for (const shard of (await insist(() => this.operator.shards())) ?? []) {
+    for (const shard of (await retryUntilSuccess(() => this.operator.shards())) ?? []) {
       if (shard.primary === undefined) continue;
       const { node } = shard.primary;
       led.set(node, [...(led.get(node) ?? []), shard]);
@@ -170,10 +170,10 @@ export class LiveCluster implements AsyncDisposable {
 }
 
 /** Retries until there is a result, up to a limit. */
-async function insist<T>(ask: () => Promise<T | undefined>): Promise<T | undefined> {
+async function retryUntilSuccess<T>(ask: () => Promise<T | undefined>): Promise<T | undefined> {
   for (let asked = 1; ; asked++) {
     const answer = await ask();
-    if (answer !== undefined || asked === asksMax) return answer;
+    if (answer !== undefined || asked === attemptsMax) return answer;
     await delay(pollMs);
   }
 }

@@ -38,7 +38,7 @@ export class LiveNode {
   readonly id: string;
   readonly #program: NodeProgram;
   readonly #directory: RunDirectory;
-  #mayEnd = false;
+  #mayExit = false;
   #stopped = false;
 
   constructor(
@@ -51,7 +51,7 @@ export class LiveNode {
     this.#directory = directory;
     program.execArgv = ["--import", new URL("./faulty-disk.mjs", import.meta.url).href];
     program.onExit = (how) => {
-      if (!this.#mayEnd) unexpected({ node: this.id, how });
+      if (!this.#mayExit) unexpected({ node: this.id, how });
     };
   }
 
@@ -83,7 +83,7 @@ export class LiveNode {
   start(): void {
     this.#program.start();
     this.#directory.noteProcess(this.pid);
-    this.#mayEnd = false;
+    this.#mayExit = false;
     this.#stopped = false;
   }
 
@@ -102,7 +102,7 @@ export class LiveNode {
 
   /** Allows the process to exit, because it need not survive the injected fault. */
   mayEnd(): void {
-    this.#mayEnd = true;
+    this.#mayExit = true;
   }
 
   pause(): void {

@@ -24,7 +24,7 @@ const workers = 4;
 const thinkMsMax = 60;
 const deadlineMs = 3000;
 /** Deadlines that are too short for some operations. */
-const hastyMs = [1, 40] as const;
+const shortDeadlinesMs = [1, 40] as const;
 /** How late a timer may fire in this process, which watches a whole cluster on a busy machine. */
 const lateMs = 2000;
 
@@ -77,7 +77,7 @@ export class SdkClient implements AsyncDisposable {
   ): Promise<Operation> {
     const { world } = this.#options;
     const { namespace, key, action, insync, linearizable, hasty } = asked.intent;
-    const [least, most] = hastyMs;
+    const [least, most] = shortDeadlinesMs;
     const timeoutMs = hasty === true ? asked.random.between(least, most) : deadlineMs;
     const invokedAt = world.now();
     const started = { client: asked.id, namespace, key, action, insync, linearizable, invokedAt };

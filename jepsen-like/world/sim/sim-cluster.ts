@@ -154,7 +154,7 @@ export class SimCluster {
   readonly #distrusted: Loss[] = [];
   /** The voters in the nodes' configuration; undefined = the first few nodes. */
   #voters: readonly GroupMember[] | undefined;
-  #copiesCompared = 0;
+  #replicasCompared = 0;
   #wholeCheckAt = wholeCheckMs;
   #wholeChecks = 0;
   readonly #recording: Recording | undefined;
@@ -226,7 +226,7 @@ export class SimCluster {
 
   /** How many pairs of replicas were compared so far. */
   get copiesCompared(): number {
-    return this.#copiesCompared;
+    return this.#replicasCompared;
   }
 
   /** Starts one more machine, under a name that is new to the cluster. */
@@ -291,7 +291,7 @@ export class SimCluster {
   }
 
   checkWhole(): void {
-    this.#copiesCompared += checkReplicasEqual(this.nodes.values(), this.shardCount);
+    this.#replicasCompared += checkReplicasEqual(this.nodes.values(), this.shardCount);
     const processes = [...this.nodes.values()].flatMap((node) => node.processes());
     for (const running of processes) this.serving.check(running, true);
     // Checking one per round is enough, because engine corruption persists.
@@ -536,7 +536,7 @@ export class SimCluster {
   }
 
   /** The operators' namespaces, identified by the number in their config. */
-  #noteNamespaces(state: ControlState, before: ControlState): void {
+  #recordNamespaces(state: ControlState, before: ControlState): void {
     for (const { name, version, generation, config } of state.namespaces.values()) {
       if (!operatorNamespaces.includes(name)) continue;
       if (before.namespaces.get(name)?.version === version) continue;
@@ -546,7 +546,7 @@ export class SimCluster {
 
   #stateMoved(state: ControlState, before: ControlState): void {
     this.#recording?.moved(this.now, state, before);
-    if (state.namespaces !== before.namespaces) this.#noteNamespaces(state, before);
+    if (state.namespaces !== before.namespaces) this.#recordNamespaces(state, before);
     this.#coldStartWatch.moved(state, before);
     for (const shard of state.shards === before.shards ? [] : state.shards) {
       const { lo, hi } = before.shards[shard.id]?.slots ?? {};

@@ -76,7 +76,7 @@ export class SimHot {
   }
 
   start(): void {
-    this.#askForMap();
+    this.#requestMap();
     this.#tick();
     this.#readOn();
   }
@@ -168,7 +168,7 @@ export class SimHot {
     });
   }
 
-  #askForMap(): void {
+  #requestMap(): void {
     const { door, random, scheduler, nodes } = this.#options;
     if (this.#stopped) return;
     door.ask(random.pick([...nodes.keys()]), { kind: "map" }, timeoutMs, (attempt) => {
@@ -176,7 +176,7 @@ export class SimHot {
         learnMap(this.#router, attempt.map, scheduler.now);
         this.#hot.reconcile();
       }
-      scheduler.after(mapMs, () => this.#askForMap());
+      scheduler.after(mapMs, () => this.#requestMap());
     });
   }
 }

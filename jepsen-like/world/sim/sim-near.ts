@@ -60,7 +60,7 @@ export class SimNear {
   hearsMaps = true;
   /** Nodes whose updates are held back. */
   readonly deafTo = new Set<NodeId>();
-  #isStill = false;
+  #isPaused = false;
   #stopped = false;
 
   constructor(options: SimNearOptions) {
@@ -72,7 +72,7 @@ export class SimNear {
       settings: { maxBytes: 1024 ** 2, maxStalenessMs: 1000, namespaces: [] },
       clientId: `near-${id}`,
       router: this.#router,
-      connect: nearLink({ ...options, isDeafTo: (id) => this.#isStill || this.deafTo.has(id) }),
+      connect: nearLink({ ...options, isDeafTo: (id) => this.#isPaused || this.deafTo.has(id) }),
       now: () => scheduler.now * clockRate,
     });
   }
@@ -91,7 +91,7 @@ export class SimNear {
 
   /** Subscribes to the shards without issuing reads. */
   follow(): void {
-    this.#askForMap();
+    this.#requestMap();
     this.#tick();
   }
 
@@ -102,7 +102,7 @@ export class SimNear {
 
   /** Pauses or resumes the process. Incoming messages queue during a pause. */
   setStill(isStill: boolean): void {
-    this.#isStill = isStill;
+    this.#isPaused = isStill;
   }
 
   /** The near value of a key, if it is fresh enough for the read; the cluster is not asked. */
@@ -149,7 +149,7 @@ export class SimNear {
     const { scheduler, random, next } = this.#options;
     scheduler.after(random.float() * thinkMsMax, () => {
       if (this.#stopped) return;
-      if (!this.#isStill && random.chance(stillChance)) this.#standStill();
+      if (!this.#isPaused && random.chance(stillChance)) this.#standStill();
       const { namespace, key } = next(random);
       // A resumed process runs its own work before messages from the network.
       const lateMs = random.chance(0.05) ? random.float() * 50 : 0;
@@ -159,29 +159,29 @@ export class SimNear {
 
   #standStill(): void {
     const { scheduler, random } = this.#options;
-    this.#isStill = true;
+    this.#isPaused = true;
     scheduler.after(random.float() * stillMsMax, () => {
-      this.#isStill = false;
+      this.#isPaused = false;
     });
   }
 
   #tick(): void {
     this.#options.scheduler.after(nearTickMs, () => {
       if (this.#stopped) return;
-      if (!this.#isStill) this.#cache.tick();
+      if (!this.#isPaused) this.#cache.tick();
       this.#tick();
     });
   }
 
-  #askForMap(): void {
+  #requestMap(): void {
     const { door, random, scheduler } = this.#options;
     if (this.#stopped) return;
     door.ask(random.pick(this.#asked), { kind: "map" }, timeoutMs, (attempt) => {
-      if (attempt.kind === "map" && !this.#isStill && this.hearsMaps) {
+      if (attempt.kind === "map" && !this.#isPaused && this.hearsMaps) {
         learnMap(this.#router, attempt.map, scheduler.now);
         this.#cache.reconcile();
       }
-      scheduler.after(mapMs, () => this.#askForMap());
+      scheduler.after(mapMs, () => this.#requestMap());
     });
   }
 

@@ -121,7 +121,7 @@ export class SimNetwork {
   readonly #endpoints = new Map<NodeId, readonly Endpoint[]>();
   readonly #links = new Map<string, Link>();
   #lost = 0;
-  /** While calm, nothing is dropped, repeated or slow by chance. */
+  /** Disables random drops, duplicates and delays. */
   calm = false;
   /** Set by a directed scenario: true = it took the message, which is not delivered. */
   intercept: ((sent: Sent) => boolean) | undefined;

@@ -162,7 +162,7 @@ export class SimNode {
   #ghost: RunningNode | undefined;
   /** A second process of the same name on a machine with an address of its own, and its disk. */
   #twin: { readonly running: RunningNode; readonly disk: SimDisk } | undefined;
-  #askedToStop: RunningNode | undefined;
+  #isStopRequested: RunningNode | undefined;
   #boots = 0;
   #wallOffset: number;
   #setBackAt = Number.NEGATIVE_INFINITY;
@@ -198,7 +198,7 @@ export class SimNode {
   /** Whether the process was asked to stop, even if it is paused and does not know yet. */
   get leaving(): boolean {
     const running = this.#running;
-    return running !== undefined && (running.driver.leaving || this.#askedToStop === running);
+    return running !== undefined && (running.driver.leaving || this.#isStopRequested === running);
   }
 
   /** Processes started here so far. */
@@ -290,7 +290,7 @@ export class SimNode {
   terminate(): void {
     const running = this.#running;
     if (running === undefined) return;
-    this.#askedToStop = running;
+    this.#isStopRequested = running;
     this.logger.note("asked to stop");
     running.process.run("signal", () => {
       const now = running.clock.now();
@@ -303,7 +303,7 @@ export class SimNode {
   close(): void {
     const running = this.#running;
     if (running === undefined) return;
-    this.#askedToStop = running;
+    this.#isStopRequested = running;
     this.logger.note("asked to stop with all others");
     running.process.run("signal", () => this.#seal(running));
   }
@@ -494,7 +494,7 @@ export class SimNode {
   #failed(process: SimProcess, reason: string): void {
     const wasRemoved = this.#options.isRemoved();
     if (reason.startsWith("duplicate node id")) {
-      this.#wasSecond(process);
+      this.#exitAsDuplicate(process);
       return;
     }
     if (!process.doomed && !wasRemoved) {
@@ -511,7 +511,7 @@ export class SimNode {
   }
 
   /** Exits because another process has the same node id, whichever started first. */
-  #wasSecond(process: SimProcess): void {
+  #exitAsDuplicate(process: SimProcess): void {
     this.#options.facts.namesakesEnded++;
     this.logger.note("ends: another process has its name");
     this.#options.scheduler.after(lastOutputMs, () => {

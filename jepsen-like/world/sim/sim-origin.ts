@@ -42,7 +42,7 @@ export class SimOrigin {
   readonly #options: SimOriginOptions;
   #feed: ChangeFeed | undefined;
   #slot: string | undefined;
-  /** The schema snapshot that the log is read with, and what has to be seen by all since. */
+  /** The schema snapshot for decoding the log, and the commits that must be visible after it. */
   #catalogue = "";
   #moment = { next: 0n, end: 0n };
   #facts: WatchFacts | undefined;
@@ -114,7 +114,7 @@ export class SimOrigin {
         this.#later(() => this.#begin(end));
         return;
       case "stream":
-        // The database refuses to read what it has removed, and the worker begins again.
+        // The database cannot stream removed WAL, so the worker starts over.
         if (isLost) this.#later(() => this.connect());
         else this.#stream(existing && slot, slots.get(slot ?? "") ?? created ?? 0n);
     }
@@ -160,7 +160,7 @@ export class SimOrigin {
     return hasReplica && database.replayed < end ? reaches.visible : reaches.everywhere;
   }
 
-  /** Does what the table's snapshot demands, step by step. */
+  /** Runs the table watcher's next steps. */
   #watch(feed: ChangeFeed): void {
     const { database, namespace } = this.#options;
     if (this.#facts === undefined) return;
@@ -234,7 +234,7 @@ export class SimOrigin {
     }
     let open = requests.length;
     for (const request of requests) {
-      this.#insist(request, () => {
+      this.#retry(request, () => {
         open--;
         if (open === 0) done();
       });
@@ -242,13 +242,13 @@ export class SimOrigin {
   }
 
   /** Tries the nodes in turn until one returns a receipt. */
-  #insist(request: Question, done: () => void): void {
+  #retry(request: Question, done: () => void): void {
     const { door, random, nodes } = this.#options;
     const connection = this.#connection;
     door.ask(random.pick(nodes), request, attemptMs, (attempt) => {
       if (connection !== this.#connection) return;
       if (attempt.kind === "receipt" && attempt.complete) done();
-      else this.#later(() => this.#insist(request, done));
+      else this.#later(() => this.#retry(request, done));
     });
   }
 

@@ -56,7 +56,7 @@ describe.skipIf(isMissing)("pitfalls of cached queries", () => {
   const newDrizzle = () => drizzle(newPool(), { cache: holdfastCache(scene.cache, scene.options) });
   const newKysely = (pool = newPool()) =>
     new Kysely<Tables>({ dialect: new PostgresDialect({ pool }) });
-  const through = <Result>(query: { execute(): Promise<Result> }, more: QueryOptions = {}) =>
+  const runCached = <Result>(query: { execute(): Promise<Result> }, more: QueryOptions = {}) =>
     cached(scene.cache, query, { ...scene.options, ...more });
   const outcomeOf = async (run: () => PromiseLike<unknown>) =>
     (await scene.outcomes(async () => await run())).join();
@@ -64,7 +64,7 @@ describe.skipIf(isMissing)("pitfalls of cached queries", () => {
     eventually(async () => expect(await outcomeOf(run)).toBe("hit"));
   let changes = 0;
   /** Checks that a cached result reflects another process's change to a row. */
-  const follows = async (run: () => PromiseLike<unknown>, id: number) => {
+  const expectInvalidated = async (run: () => PromiseLike<unknown>, id: number) => {
     await untilHit(run);
     const name = `change ${++changes}`;
     await scene.change(`UPDATE items SET name = '${name}' WHERE id = ${id}`);
@@ -89,7 +89,7 @@ describe.skipIf(isMissing)("pitfalls of cached queries", () => {
     expect("$client" in {}).toBe(false);
     for (const one of both) {
       expect(one.$client).toBeInstanceOf(pg.Pool);
-      await follows(() => one.select().from(items), 1);
+      await expectInvalidated(() => one.select().from(items), 1);
     }
     const tagged = () => db.select().from(items).where(eq(items.id, 1)).$withCache({ tag: "t" });
     for (const targets of [{ tags: "t" }, { tables: items }]) {
@@ -100,16 +100,16 @@ describe.skipIf(isMissing)("pitfalls of cached queries", () => {
   });
 
   it("caches single queries of a plain Kysely, but not in its transactions", async () => {
-    const one = (from: Kysely<Tables>) =>
-      through(from.selectFrom("items").select("name").where("id", "=", 2), { ttl: "1h" });
-    await follows(() => one(kysely), 2);
+    const findOne = (from: Kysely<Tables>) =>
+      runCached(from.selectFrom("items").select("name").where("id", "=", 2), { ttl: "1h" });
+    await expectInvalidated(() => findOne(kysely), 2);
     for (let turn = 0; turn < 5; turn++) {
-      await untilHit(() => one(kysely));
+      await untilHit(() => findOne(kysely));
       await kysely.transaction().execute(async (transaction) => {
         await transaction.updateTable("items").set("name", `${turn}`).execute();
-        expect(await one(transaction)).toEqual([{ name: `${turn}` }]);
+        expect(await findOne(transaction)).toEqual([{ name: `${turn}` }]);
       });
-      expect(await one(kysely)).toEqual([{ name: `${turn}` }]);
+      expect(await findOne(kysely)).toEqual([{ name: `${turn}` }]);
     }
   });
 
@@ -130,14 +130,14 @@ describe.skipIf(isMissing)("pitfalls of cached queries", () => {
   });
 
   it("tracks a redefined view", async () => {
-    const ids = () => through(kysely.selectFrom("few" as "items").select("id"), { tables: [] });
+    const ids = () => runCached(kysely.selectFrom("few" as "items").select("id"), { tables: [] });
     await untilHit(ids);
     await scene.postgres.sql("CREATE OR REPLACE VIEW few AS SELECT * FROM items WHERE id < 2");
     await eventually(async () => expect(await ids()).toEqual([{ id: 1 }]));
   });
 
   it("tracks a subquery as it was built, including in nested fields", async () => {
-    await follows(() => {
+    await expectInvalidated(() => {
       const base = db.select().from(items).$dynamic();
       const names = sql`(select string_agg(name, '') from ${base.as("every")})`;
       base.where(eq(items.id, 1));
@@ -161,11 +161,11 @@ describe.skipIf(isMissing)("pitfalls of cached queries", () => {
 
   it("does not assume a single row when raw SQL may match others", async () => {
     const either = sql.join([eq(items.id, 1), eq(items.id, 2)], sql` or `);
-    await follows(() => db.select().from(items).where(either), 1);
+    await expectInvalidated(() => db.select().from(items).where(either), 1);
     const loose = and(eq(items.id, 1), sql`true or id = 3`);
-    await follows(() => db.select().from(items).where(loose), 3);
+    await expectInvalidated(() => db.select().from(items).where(loose), 3);
     const first = kysely.selectFrom("items").selectAll().where("id", "=", 1);
-    await follows(() => through(first.where(raw<boolean>`true or id = 3`)), 3);
+    await expectInvalidated(() => runCached(first.where(raw<boolean>`true or id = 3`)), 3);
     await untilHit(() =>
       db
         .select()
@@ -179,12 +179,12 @@ describe.skipIf(isMissing)("pitfalls of cached queries", () => {
     const byText = [
       () => db.select({ name: sql`name` }).from(sql`items`),
       () => db.select({ name: sql`name` }).from(sql`${sql.identifier("items")}`),
-      () => through(kysely.selectFrom(raw<Row>`items`.as("i")).selectAll()),
-      () => through(kysely.selectFrom(raw.id<Row>("items").as("i")).selectAll()),
+      () => runCached(kysely.selectFrom(raw<Row>`items`.as("i")).selectAll()),
+      () => runCached(kysely.selectFrom(raw.id<Row>("items").as("i")).selectAll()),
     ];
-    for (const run of byText) await follows(run, 4);
+    for (const run of byText) await expectInvalidated(run, 4);
     const part = db.$with("part").as(db.select().from(items));
-    await follows(() => db.with(part).select().from(part), 4);
+    await expectInvalidated(() => db.with(part).select().from(part), 4);
   });
 
   it("does not cache volatile queries, even with explicit tables", async () => {
@@ -200,24 +200,27 @@ describe.skipIf(isMissing)("pitfalls of cached queries", () => {
       const run = () => cachedDrizzle(scene.cache, db.execute(sql.raw(query)), { tables });
       expect(await outcomeOf(run)).toContain(reason);
     }
-    const whole = (table: keyof Tables, more: QueryOptions = {}) =>
-      outcomeOf(() => through(kysely.selectFrom(table).selectAll(), { tables, ...more }));
-    expect(await whole("recent")).toContain("CURRENT_DATE");
-    expect(await whole("mine")).toContain("it reads a session setting");
-    expect(await whole("frozen")).toContain("is a materialized view");
-    expect(await whole("timed", { scope: "a" })).toContain("public.timed calls now");
+    const scanOutcome = (table: keyof Tables, more: QueryOptions = {}) =>
+      outcomeOf(() => runCached(kysely.selectFrom(table).selectAll(), { tables, ...more }));
+    expect(await scanOutcome("recent")).toContain("CURRENT_DATE");
+    expect(await scanOutcome("mine")).toContain("it reads a session setting");
+    expect(await scanOutcome("frozen")).toContain("is a materialized view");
+    expect(await scanOutcome("timed", { scope: "a" })).toContain("public.timed calls now");
   });
 
   it("tracks a view's base tables that the application did not list", async () => {
-    await follows(() => through(kysely.selectFrom("named").selectAll(), { tables: ["others"] }), 5);
+    await expectInvalidated(
+      () => runCached(kysely.selectFrom("named").selectAll(), { tables: ["others"] }),
+      5,
+    );
   });
 
   it("never returns a result stored without the caller's tags", async () => {
     const query = kysely.selectFrom("items").select("id").where("id", "=", 6);
-    await untilHit(() => through(query));
-    await untilHit(() => through(query, { tags: ["six"] }));
+    await untilHit(() => runCached(query));
+    await untilHit(() => runCached(query, { tags: ["six"] }));
     await scene.cache.invalidateTags(["six"]);
-    expect(await outcomeOf(() => through(query, { tags: ["six"] }))).toBe("miss");
+    expect(await outcomeOf(() => runCached(query, { tags: ["six"] }))).toBe("miss");
   });
 
   it("notices a search path that a function has changed", async () => {
@@ -225,7 +228,7 @@ describe.skipIf(isMissing)("pitfalls of cached queries", () => {
     await one.execute(sql`select set_config('search_path', 'public', false)`);
     expect(await outcomeOf(() => one.select().from(items))).toContain("connections may differ");
     await raw`/* tenant */ SET search_path TO public`.execute(other);
-    const all = () => through(other.selectFrom("items").selectAll());
+    const all = () => runCached(other.selectFrom("items").selectAll());
     expect(await outcomeOf(all)).toContain("connections may differ");
   });
 
@@ -234,32 +237,32 @@ describe.skipIf(isMissing)("pitfalls of cached queries", () => {
     let held: Promise<void> | undefined;
     let hasRead = false;
     pool.on("connect", (client) => {
-      const query = client.query.bind(client) as (...words: unknown[]) => Promise<unknown>;
-      client.query = (async (...words: unknown[]) => {
-        const gate = `${words[0]}`.includes('"items"') ? held : undefined;
-        const result = await query(...words);
+      const query = client.query.bind(client) as (...args: unknown[]) => Promise<unknown>;
+      client.query = (async (...args: unknown[]) => {
+        const gate = `${args[0]}`.includes('"items"') ? held : undefined;
+        const result = await query(...args);
         hasRead ||= gate !== undefined;
         await gate;
         return result;
       }) as typeof client.query;
     });
     const slow = newKysely(pool).selectFrom("items").where("id", "=", 7);
-    await untilHit(() => through(slow.selectAll()));
+    await untilHit(() => runCached(slow.selectAll()));
     let release = (): void => undefined;
     held = new Promise((resolve) => {
       release = resolve;
     });
-    const early = through(slow.select("name"));
+    const early = runCached(slow.select("name"));
     // A connection that is held forever would keep its pool from ending.
     onTestFinished(() => release());
     await eventually(() => expect(hasRead).toBe(true));
     held = undefined;
-    await follows(() => db.select().from(items), 7);
-    const late = through(slow.select("name"));
+    await expectInvalidated(() => db.select().from(items), 7);
+    const late = runCached(slow.select("name"));
     setTimeout(release, 50);
     expect(await late).toEqual([{ name: `change ${changes}` }]);
     await early;
-    expect(await through(slow.select("name"))).toEqual([{ name: `change ${changes}` }]);
+    expect(await runCached(slow.select("name"))).toEqual([{ name: `change ${changes}` }]);
   });
 
   it("isolates tenants whose filter a later Prisma extension adds", async () => {
@@ -280,7 +283,7 @@ describe.skipIf(isMissing)("pitfalls of cached queries", () => {
   it("serves an expired result within its grace period during a database outage", async () => {
     const pool = newPool();
     const query = newKysely(pool).selectFrom("items").select("id").where("id", "=", 8);
-    const run = () => through(query, { ttl: "1ms", grace: "1h" });
+    const run = () => runCached(query, { ttl: "1ms", grace: "1h" });
     await eventually(async () => expect(await outcomeOf(run)).toMatch(/^(?:miss|hit)$/));
     await eventually(async () => expect(await outcomeOf(run)).toBe("miss"));
     await eventually(() => expect(pool.idleCount).toBe(pool.totalCount));
@@ -308,14 +311,14 @@ it("stops caching permanently after a connection's settings have changed", async
   const clock = vi.spyOn(performance, "now").mockImplementation(() => now);
   onTestFinished(() => clock.mockRestore());
   const ask = async () => [{ id: "1", replica: "false", schemas: "[]", state: path }];
-  const [spoiled, mixed] = [new DatabaseSession(ask), new DatabaseSession(ask)];
-  spoiled.disableCaching("changed");
+  const [tainted, mixed] = [new DatabaseSession(ask), new DatabaseSession(ask)];
+  tainted.disableCaching("changed");
   for (path of ["a", "b", "a", "a", "a"]) {
-    await Promise.all([spoiled.get(), mixed.get()]);
+    await Promise.all([tainted.get(), mixed.get()]);
     await new Promise(setImmediate);
     now += 11_000;
   }
-  expect([spoiled.get(), mixed.get()]).toEqual(["changed", expect.stringContaining("different")]);
+  expect([tainted.get(), mixed.get()]).toEqual(["changed", expect.stringContaining("different")]);
 });
 
 it("resolves a Prisma model's schema, and does not treat cursor queries as single-row", () => {

@@ -128,14 +128,14 @@ describe.skipIf(isMissing)("the query cache", () => {
   it.each(["days", "every_day()"])("does not lock all partitions to analyze %s", async (from) => {
     const client = await scene.postgres.connect();
     onTestFinished(() => client.end());
-    const ask = async (text: string, values: readonly string[] = []) =>
+    const query = async (text: string, values: readonly string[] = []) =>
       (await client.query(text, [...values])).rows;
-    await ask("BEGIN");
-    const result = await explain(`SELECT * FROM ${from}`, (all) => runEach(ask, all));
+    await query("BEGIN");
+    const result = await explain(`SELECT * FROM ${from}`, (all) => runEach(query, all));
     expect(result).toMatchObject({ plan: null });
     const locks = "SELECT FROM pg_locks WHERE pid = pg_backend_pid() AND relation >= 16384";
-    expect((await ask(locks)).length).toBeLessThan(2);
-    await ask("ROLLBACK");
+    expect((await query(locks)).length).toBeLessThan(2);
+    await query("ROLLBACK");
   });
 
   it("bypasses the cache while another session analyzes, and then retries", async () => {

@@ -148,8 +148,8 @@ describe("plain requests", () => {
     const raw = await fetch(`${listener.url}/get/bytes`, {
       headers: { authorization: "Bearer any", "upstash-response-format": "resp2" },
     });
-    const answer = Buffer.from(await raw.arrayBuffer());
-    expect(answer.subarray("$256\r\n".length, -2)).toEqual(Buffer.from(bytes));
+    const response = Buffer.from(await raw.arrayBuffer());
+    expect(response.subarray("$256\r\n".length, -2)).toEqual(Buffer.from(bytes));
   });
 
   it("loses no digit of a large number", async () => {
@@ -230,17 +230,17 @@ describe("cross-site requests", () => {
       ["GET /set/stolen/1 HTTP/1.1", here, "authorization: Bearer x", "sec-fetch-site: same-site"],
     ],
   ])("are refused: %s", async (_name, lines) => {
-    const answer = await raw(lines, lines[0]?.startsWith("POST") ? set : "");
-    expect(answer).toMatch(/^HTTP\/1.1 40[13] /);
-    expect(answer.toLowerCase()).not.toContain("access-control-allow");
+    const response = await raw(lines, lines[0]?.startsWith("POST") ? set : "");
+    expect(response).toMatch(/^HTTP\/1.1 40[13] /);
+    expect(response.toLowerCase()).not.toContain("access-control-allow");
     expect(await redis.exists("stolen")).toBe(0);
   });
 
   it("fail the CORS preflight", async () => {
     const preflight = ["OPTIONS / HTTP/1.1", here, "origin: http://evil.example"];
-    const answer = await raw([...preflight, "access-control-request-method: POST"]);
-    expect(answer).toMatch(/^HTTP\/1.1 405 /);
-    expect(answer.toLowerCase()).not.toContain("access-control-allow");
+    const response = await raw([...preflight, "access-control-request-method: POST"]);
+    expect(response).toMatch(/^HTTP\/1.1 405 /);
+    expect(response.toLowerCase()).not.toContain("access-control-allow");
   });
 
   it("are distinguished from programs by a JSON content type", async () => {

@@ -15,7 +15,7 @@ it("disconnects a client that stalls in mid-request", async () => {
   await server.listen(`127.0.0.1:${port}`);
   const client = connect(port, "127.0.0.1");
   client.write("GET /livez HTTP/1.1\r\nHost: here\r\nX-Slow: ");
-  const answer = await new Promise((resolve) => {
+  const response = await new Promise((resolve) => {
     let text = "";
     client.on("data", (data) => {
       text += data;
@@ -23,6 +23,6 @@ it("disconnects a client that stalls in mid-request", async () => {
     client.on("error", () => undefined);
     client.on("close", () => resolve(text));
   });
-  expect(answer).toBe("");
+  expect(response).toBe("");
   await server.close();
 });

@@ -46,9 +46,9 @@ export async function measureIdle(
   const bytes: number[] = [];
   for (let round = 0; round < rounds; round++) {
     const without = await perSecond();
-    const before = await restingBytes(pid);
+    const before = await idleBytes(pid);
     const clients = await openIdle(port, connections);
-    const held = (await restingBytes(pid)) - before;
+    const held = (await idleBytes(pid)) - before;
     // Later rounds reuse the memory, so only the first is meaningful.
     if (round === 0) bytes.push(held);
     ratios.push((await perSecond()) / without);
@@ -63,7 +63,7 @@ export async function measureIdle(
 }
 
 /** The minimum memory use over an interval, to exclude garbage. */
-async function restingBytes(pid: number): Promise<number> {
+async function idleBytes(pid: number): Promise<number> {
   const until = performance.now() + pauseMs;
   let least = Number.POSITIVE_INFINITY;
   while (performance.now() < until) {

@@ -28,7 +28,7 @@ const keyCount = 10_000;
 const value = Buffer.alloc(64, "v");
 const keys = Array.from({ length: keyCount }, (_, n) => `key:${n}`.padEnd(16, "."));
 /** Reads between checks of the clock, and milliseconds until others get a turn. */
-const readsPerLook = 1000;
+const readsPerClockCheck = 1000;
 const sliceMs = 20;
 const timeoutMs = 30_000;
 
@@ -67,12 +67,12 @@ async function run(subject: Subject, { ms, awaited }: NearLoad): Promise<NearRes
     const since = performance.now();
     let now = since;
     while (now - since < sliceMs) {
-      for (let count = 0; count < readsPerLook; count++) {
+      for (let count = 0; count < readsPerClockCheck; count++) {
         at = (at * 7 + 13) % keyCount;
         const answer = subject.get(keys[at] ?? "");
         if (awaited) await answer;
       }
-      reads += readsPerLook;
+      reads += readsPerClockCheck;
       now = performance.now();
     }
     busyMs += now - since;

@@ -30,8 +30,8 @@ describe("shards with a common budget", () => {
     for (let i = 0; i < 1000; i++) expect(world.set(i * 7, `k${i}`, 10)).toBe("apply");
     expect(world.held().items).toBe(10);
     const none = new World(64, { maxItems: 10, eviction: "none" });
-    const answers = Array.from({ length: 20 }, (_, i) => none.set(i, `k${i}`, 10));
-    expect(answers).toEqual([...Array(10).fill("apply"), ...Array(10).fill("OUT_OF_MEMORY")]);
+    const responses = Array.from({ length: 20 }, (_, i) => none.set(i, `k${i}`, 10));
+    expect(responses).toEqual([...Array(10).fill("apply"), ...Array(10).fill("OUT_OF_MEMORY")]);
   });
 
   it.each([3.9, 8])(

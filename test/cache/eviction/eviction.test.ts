@@ -19,13 +19,13 @@ function shard(eviction: EvictionPolicy, maxItems: number) {
   return new LoneShard({ config: { config: { eviction, maxItems } } });
 }
 
-function put(lone: LoneShard, ...keys: string[]) {
-  for (const key of keys) lone.send(setRequest(key, "v"));
+function put(primary: LoneShard, ...keys: string[]) {
+  for (const key of keys) primary.send(setRequest(key, "v"));
 }
 
 /** The keys that were evicted so far, in order. */
-function evicted(lone: LoneShard): string {
-  return lone.records
+function evicted(primary: LoneShard): string {
+  return primary.records
     .flatMap(({ record }) => (record.kind === "evict" ? [String.fromCharCode(...record.key)] : []))
     .join("");
 }
@@ -35,16 +35,16 @@ describe("lru", () => {
     const accesses = fc.array(fc.constantFrom(..."abcdefghij"), { maxLength: 200, size: "max" });
     fc.assert(
       fc.property(accesses, fc.integer({ min: 1, max: 6 }), (keys, capacity) => {
-        const lone = shard("lru", capacity);
+        const primary = shard("lru", capacity);
         let naive: string[] = [];
         let gone = "";
         for (const key of keys) {
-          const hit = lone.read(key) !== undefined;
+          const hit = primary.read(key) !== undefined;
           expect(hit).toBe(naive.includes(key));
-          if (!hit) put(lone, key);
+          if (!hit) put(primary, key);
           naive = [...naive.filter((one) => one !== key), key];
           if (naive.length > capacity) gone += naive.shift();
-          expect(evicted(lone)).toBe(gone);
+          expect(evicted(primary)).toBe(gone);
         }
       }),
       { numRuns: 30 },
@@ -52,230 +52,238 @@ describe("lru", () => {
   });
 
   it("evicts only as much as the item needs", () => {
-    const lone = new LoneShard({ config: { shareBytes: 400, config: { eviction: "lru" } } });
-    put(lone, "a", "b", "c", "d", "e");
-    expect(lone.stats()).toMatchObject({ items: 5, bytes: 220 });
-    lone.send(setRequest("f", "v".repeat(170)));
-    expect(evicted(lone)).toBe("a");
-    lone.send(setRequest("g", "v".repeat(300)));
-    expect(evicted(lone)).toBe("abcdef");
-    lone.send(setRequest("g", "v".repeat(350)));
-    expect(evicted(lone)).toBe("abcdef");
-    expect(lone.stats()).toMatchObject({ evictedForBytes: 6, evictedForItems: 0 });
+    const primary = new LoneShard({ config: { shareBytes: 400, config: { eviction: "lru" } } });
+    put(primary, "a", "b", "c", "d", "e");
+    expect(primary.stats()).toMatchObject({ items: 5, bytes: 220 });
+    primary.send(setRequest("f", "v".repeat(170)));
+    expect(evicted(primary)).toBe("a");
+    primary.send(setRequest("g", "v".repeat(300)));
+    expect(evicted(primary)).toBe("abcdef");
+    primary.send(setRequest("g", "v".repeat(350)));
+    expect(evicted(primary)).toBe("abcdef");
+    expect(primary.stats()).toMatchObject({ evictedForBytes: 6, evictedForItems: 0 });
   });
 
   it("evicts incrementally for one large item", () => {
-    const lone = new LoneShard({ config: { shareBytes: 120_000, config: { eviction: "lru" } } });
-    lone.recordsPerCheck = 50;
-    for (let i = 0; i < 2700; i++) put(lone, `k${i}`);
+    const primary = new LoneShard({ config: { shareBytes: 120_000, config: { eviction: "lru" } } });
+    primary.recordsPerCheck = 50;
+    for (let i = 0; i < 2700; i++) put(primary, `k${i}`);
     const large = setRequest("large", "v".repeat(100_000));
-    expect(lone.refusal(large)).toMatch(/^OVERLOADED: the write needs many evictions/);
+    expect(primary.refusal(large)).toMatch(/^OVERLOADED: the write needs many evictions/);
     let steps = 0;
-    for (let left = lone.store.overflow(900); left.length > 0; left = lone.store.overflow(900)) {
+    for (
+      let left = primary.store.overflow(900);
+      left.length > 0;
+      left = primary.store.overflow(900)
+    ) {
       expect(left.length).toBeLessThanOrEqual(900);
-      for (const record of left) lone.log(record);
+      for (const record of left) primary.log(record);
       steps++;
     }
     expect(steps).toBe(3);
-    lone.send(large);
-    expect(lone.read("large")?.value).toHaveLength(100_000);
-    put(lone, "after");
-    expect(lone.read("large")).toBeDefined();
-    expect(lone.store.overflow(900), "the room is not made twice").toEqual([]);
+    primary.send(large);
+    expect(primary.read("large")?.value).toHaveLength(100_000);
+    put(primary, "after");
+    expect(primary.read("large")).toBeDefined();
+    expect(primary.store.overflow(900), "the room is not made twice").toEqual([]);
   });
 
-  it("reuses memory freed for a large item that was never retried", () => {
-    const lone = new LoneShard({ config: { shareBytes: 120_000, config: { eviction: "lru" } } });
-    lone.recordsPerCheck = 50;
-    for (let i = 0; i < 2700; i++) put(lone, `k${i}`);
-    expect(lone.refusal(setRequest("large", "v".repeat(100_000)))).toMatch(/^OVERLOADED/);
+  it("reuses memory freed for a large write that was never retried", () => {
+    const primary = new LoneShard({ config: { shareBytes: 120_000, config: { eviction: "lru" } } });
+    primary.recordsPerCheck = 50;
+    for (let i = 0; i < 2700; i++) put(primary, `k${i}`);
+    expect(primary.refusal(setRequest("large", "v".repeat(100_000)))).toMatch(/^OVERLOADED/);
     const tick = () => {
-      for (const record of lone.store.overflow(900)) lone.log(record);
+      for (const record of primary.store.overflow(900)) primary.log(record);
     };
     for (let i = 0; i < 4; i++) tick();
-    for (let i = 0; i < 2700; i++) put(lone, `new${i}`);
+    for (let i = 0; i < 2700; i++) put(primary, `new${i}`);
     tick();
-    expect(lone.stats()?.bytes).toBeGreaterThan(119_000);
+    expect(primary.stats()?.bytes).toBeGreaterThan(119_000);
   });
 
   it("counts evictions by cause and records the age of live victims", () => {
-    const lone = shard("lru", 2);
-    put(lone, "a", "b");
-    lone.now += 700;
-    put(lone, "c");
-    expect(lone.stats()).toMatchObject({ evictedForItems: 1, evictedAgeMs: 700 });
-    lone.send(setRequest("short", "v", { ttl: 10 }));
-    expect(lone.stats()).toMatchObject({ evictedForItems: 2, evictedAgeMs: 1400 });
-    lone.now += 60_000;
-    put(lone, "d");
-    expect(lone.stats()).toMatchObject({ evictedForItems: 2, evictedDead: 1, evictedAgeMs: 1400 });
+    const primary = shard("lru", 2);
+    put(primary, "a", "b");
+    primary.now += 700;
+    put(primary, "c");
+    expect(primary.stats()).toMatchObject({ evictedForItems: 1, evictedAgeMs: 700 });
+    primary.send(setRequest("short", "v", { ttl: 10 }));
+    expect(primary.stats()).toMatchObject({ evictedForItems: 2, evictedAgeMs: 1400 });
+    primary.now += 60_000;
+    put(primary, "d");
+    expect(primary.stats()).toMatchObject({
+      evictedForItems: 2,
+      evictedDead: 1,
+      evictedAgeMs: 1400,
+    });
   });
 
   it("evicts for an increment that grows its item, but never that item", () => {
-    const lone = new LoneShard({ config: { shareBytes: 100 } });
-    lone.send(setRequest("n", "999999999999999"));
-    put(lone, "a");
-    expect(lone.stats()?.bytes).toBe(100);
-    lone.send(incrementRequest("n", { delta: 1 }));
-    expect(lone.read("n")?.value).toBe("1000000000000000");
-    expect(evicted(lone)).toBe("a");
+    const primary = new LoneShard({ config: { shareBytes: 100 } });
+    primary.send(setRequest("n", "999999999999999"));
+    put(primary, "a");
+    expect(primary.stats()?.bytes).toBe(100);
+    primary.send(incrementRequest("n", { delta: 1 }));
+    expect(primary.read("n")?.value).toBe("1000000000000000");
+    expect(evicted(primary)).toBe("a");
   });
 
   it("evicts expired items before live ones", () => {
-    const lone = shard("lru", 3);
-    put(lone, "a", "b");
-    lone.send(setRequest("c", "v", { ttl: 10 }));
+    const primary = shard("lru", 3);
+    put(primary, "a", "b");
+    primary.send(setRequest("c", "v", { ttl: 10 }));
     // The change is detected about a second later.
-    lone.now += 2000;
-    put(lone, "d");
-    expect(evicted(lone)).toBe("c");
+    primary.now += 2000;
+    put(primary, "d");
+    expect(evicted(primary)).toBe("c");
   });
 
   it("counts an expired victim once and continues in eviction order", () => {
-    const lone = new LoneShard({ config: { shareBytes: 3 * 44 } });
-    lone.send(setRequest("a", "v", { ttl: 10 }));
-    put(lone, "b", "c");
-    lone.now += 10;
-    lone.send(setRequest("d", "v".repeat(30)));
-    expect(evicted(lone)).toBe("ab");
-    expect(lone.stats()?.bytes).toBe(44 + 72);
+    const primary = new LoneShard({ config: { shareBytes: 3 * 44 } });
+    primary.send(setRequest("a", "v", { ttl: 10 }));
+    put(primary, "b", "c");
+    primary.now += 10;
+    primary.send(setRequest("d", "v".repeat(30)));
+    expect(evicted(primary)).toBe("ab");
+    expect(primary.stats()?.bytes).toBe(44 + 72);
   });
 
   it("never evicts the expired item that is being overwritten", () => {
-    const lone = new LoneShard({ config: { shareBytes: 3 * 44 } });
-    lone.send(setRequest("a", "v", { ttl: 10 }));
-    put(lone, "b", "c");
-    lone.now += 10;
-    lone.send(setRequest("a", "v".repeat(30)));
-    expect(evicted(lone)).toBe("b");
-    expect(lone.stats()?.bytes).toBe(44 + 72);
+    const primary = new LoneShard({ config: { shareBytes: 3 * 44 } });
+    primary.send(setRequest("a", "v", { ttl: 10 }));
+    put(primary, "b", "c");
+    primary.now += 10;
+    primary.send(setRequest("a", "v".repeat(30)));
+    expect(evicted(primary)).toBe("b");
+    expect(primary.stats()?.bytes).toBe(44 + 72);
   });
 });
 
 describe("lfu", () => {
   it("evicts the least frequent, the least recent among equals", () => {
-    const lone = shard("lfu", 3);
-    put(lone, "a", "b", "c");
-    for (const key of ["a", "a", "b"]) lone.read(key);
-    put(lone, "d", "e");
-    expect(evicted(lone)).toBe("cd");
-    lone.read("e");
-    put(lone, "f");
-    expect(evicted(lone)).toBe("cdb");
+    const primary = shard("lfu", 3);
+    put(primary, "a", "b", "c");
+    for (const key of ["a", "a", "b"]) primary.read(key);
+    put(primary, "d", "e");
+    expect(evicted(primary)).toBe("cd");
+    primary.read("e");
+    put(primary, "f");
+    expect(evicted(primary)).toBe("cdb");
   });
 
   it("eventually evicts formerly hot items", () => {
-    const lone = shard("lfu", 4);
-    put(lone, "h");
-    for (let i = 0; i < 40; i++) lone.read("h");
-    for (let i = 0; i < 30; i++) put(lone, "x", "y", "z", "u", "v", "w");
-    expect(lone.present(["h"])).toEqual(["h"]);
+    const primary = shard("lfu", 4);
+    put(primary, "h");
+    for (let i = 0; i < 40; i++) primary.read("h");
+    for (let i = 0; i < 30; i++) put(primary, "x", "y", "z", "u", "v", "w");
+    expect(primary.present(["h"])).toEqual(["h"]);
     // Other keys are hit repeatedly between evictions, which raises the LFU cache age.
-    for (let round = 0; round < 200 && lone.present(["h"]).length > 0; round++) {
+    for (let round = 0; round < 200 && primary.present(["h"]).length > 0; round++) {
       const key = `k${round}`;
-      put(lone, key);
+      put(primary, key);
       for (let i = 0; i < 3; i++)
-        for (let back = 0; back < 3; back++) lone.read(`k${round - back}`);
+        for (let back = 0; back < 3; back++) primary.read(`k${round - back}`);
     }
-    expect(lone.present(["h"])).toEqual([]);
+    expect(primary.present(["h"])).toEqual([]);
   });
 
   it("ages out many formerly hot items even if new items only evict each other", () => {
-    const lone = shard("lfu", 100);
+    const primary = shard("lfu", 100);
     const old = Array.from({ length: 90 }, (_, i) => `old${i}`);
-    put(lone, ...old, ...old, ...old);
+    put(primary, ...old, ...old, ...old);
     const fresh = Array.from({ length: 50 }, (_, i) => `new${i}`);
     for (let round = 0; round < 30; round++) {
-      for (const key of fresh) if (lone.read(key) === undefined) put(lone, key);
+      for (const key of fresh) if (primary.read(key) === undefined) put(primary, key);
     }
-    expect(lone.present(fresh)).toEqual(fresh);
+    expect(primary.present(fresh)).toEqual(fresh);
   });
 
   it("caps the frequency counter so that the hottest items can age out", () => {
-    const lone = shard("lfu", 2);
-    put(lone, "h");
-    for (let i = 0; i < 2000; i++) lone.read("h");
-    for (let i = 0; i < 400 && lone.present(["h"]).length > 0; i++) {
-      put(lone, `k${i}`);
-      for (let use = 0; use < 300; use++) lone.read(`k${i}`);
+    const primary = shard("lfu", 2);
+    put(primary, "h");
+    for (let i = 0; i < 2000; i++) primary.read("h");
+    for (let i = 0; i < 400 && primary.present(["h"]).length > 0; i++) {
+      put(primary, `k${i}`);
+      for (let use = 0; use < 300; use++) primary.read(`k${i}`);
     }
-    expect(lone.present(["h"])).toEqual([]);
+    expect(primary.present(["h"])).toEqual([]);
   });
 });
 
 describe("no eviction", () => {
   it("rejects writes that do not fit, keeps existing items and allows overwrites", () => {
-    const lone = shard("none", 2);
-    put(lone, "a", "b");
-    expect(lone.refusal(setRequest("c", "v"))).toMatch(/^OUT_OF_MEMORY: namespace n is full/);
-    expect(lone.refusal(incrementRequest("c"))).toContain("OUT_OF_MEMORY");
-    expect(lone.send(setRequest("a", "w")).kind).toBe("apply");
-    expect(lone.present(["a", "b", "c"])).toEqual(["a", "b"]);
+    const primary = shard("none", 2);
+    put(primary, "a", "b");
+    expect(primary.refusal(setRequest("c", "v"))).toMatch(/^OUT_OF_MEMORY: namespace n is full/);
+    expect(primary.refusal(incrementRequest("c"))).toContain("OUT_OF_MEMORY");
+    expect(primary.send(setRequest("a", "w")).kind).toBe("apply");
+    expect(primary.present(["a", "b", "c"])).toEqual(["a", "b"]);
   });
 
   it("reclaims expired and invalidated items", () => {
-    const lone = shard("none", 2);
-    lone.send(setRequest("a", "v", { ttl: 10 }));
-    lone.send(setRequest("b", "v", { tags: ["t"] }));
-    lone.now += 10;
-    put(lone, "c");
-    expect(evicted(lone)).toBe("a");
-    expect(lone.refusal(setRequest("d", "v"))).toContain("OUT_OF_MEMORY");
-    lone.send(invalidateRequest(["t"]));
-    put(lone, "d");
-    expect(evicted(lone)).toBe("ab");
+    const primary = shard("none", 2);
+    primary.send(setRequest("a", "v", { ttl: 10 }));
+    primary.send(setRequest("b", "v", { tags: ["t"] }));
+    primary.now += 10;
+    put(primary, "c");
+    expect(evicted(primary)).toBe("a");
+    expect(primary.refusal(setRequest("d", "v"))).toContain("OUT_OF_MEMORY");
+    primary.send(invalidateRequest(["t"]));
+    put(primary, "d");
+    expect(evicted(primary)).toBe("ab");
   });
 });
 
 describe("a configuration change", () => {
   it("switches the policy live and keeps items and their order", () => {
-    const lone = shard("lru", 3);
-    put(lone, "a", "b", "c");
-    lone.read("a");
+    const primary = shard("lru", 3);
+    put(primary, "a", "b", "c");
+    primary.read("a");
     let version = 11;
     for (const eviction of ["lfu", "none", "lfu", "lru", "none", "lru"] as const) {
-      lone.configure({ version: version++, config: { eviction, maxItems: 3 } });
-      expect(lone.present(["a", "b", "c"])).toEqual(["a", "b", "c"]);
+      primary.configure({ version: version++, config: { eviction, maxItems: 3 } });
+      expect(primary.present(["a", "b", "c"])).toEqual(["a", "b", "c"]);
     }
-    put(lone, "d");
-    expect(evicted(lone)).toBe("b");
-    lone.read("c");
-    put(lone, "e");
-    expect(evicted(lone)).toBe("ba");
+    put(primary, "d");
+    expect(evicted(primary)).toBe("b");
+    primary.read("c");
+    put(primary, "e");
+    expect(evicted(primary)).toBe("ba");
   });
 
   it("that lowers the budget evicts incrementally until the items fit", () => {
-    const lone = shard("lru", 10);
-    put(lone, ..."abcdefghij");
-    expect(lone.store.overflow(100)).toEqual([]);
-    lone.configure({ version: 11, config: { maxItems: 4 } });
-    expect(lone.store.overflow(2)).toHaveLength(2);
-    for (let left = lone.store.overflow(2); left.length > 0; left = lone.store.overflow(2)) {
-      for (const record of left) lone.log(record);
+    const primary = shard("lru", 10);
+    put(primary, ..."abcdefghij");
+    expect(primary.store.overflow(100)).toEqual([]);
+    primary.configure({ version: 11, config: { maxItems: 4 } });
+    expect(primary.store.overflow(2)).toHaveLength(2);
+    for (let left = primary.store.overflow(2); left.length > 0; left = primary.store.overflow(2)) {
+      for (const record of left) primary.log(record);
     }
-    expect(evicted(lone)).toBe("abcdef");
-    lone.configure({ version: 12, config: { maxItems: 4 }, shareBytes: 100 });
-    for (const record of lone.store.overflow(100)) lone.log(record);
-    expect(lone.stats()).toMatchObject({ items: 2, bytes: 88, evictedByShrinking: 8 });
+    expect(evicted(primary)).toBe("abcdef");
+    primary.configure({ version: 12, config: { maxItems: 4 }, shareBytes: 100 });
+    for (const record of primary.store.overflow(100)) primary.log(record);
+    expect(primary.stats()).toMatchObject({ items: 2, bytes: 88, evictedByShrinking: 8 });
   });
 
   it("that lowers the item limit is enforced by the next set", () => {
-    const lone = shard("lru", 10);
-    put(lone, ..."abcdefghij");
-    lone.configure({ version: 11, config: { maxItems: 3 } });
-    put(lone, "z");
-    expect(lone.present([..."abcdefghijz"])).toEqual(["i", "j", "z"]);
+    const primary = shard("lru", 10);
+    put(primary, ..."abcdefghij");
+    primary.configure({ version: 11, config: { maxItems: 3 } });
+    put(primary, "z");
+    expect(primary.present([..."abcdefghijz"])).toEqual(["i", "j", "z"]);
   });
 
   it("to no eviction keeps items above the budget", () => {
-    const lone = shard("none", 10);
-    put(lone, "a", "b");
-    lone.configure({ version: 11, config: { eviction: "none", maxItems: 1 } });
-    expect(lone.store.overflow(100)).toEqual([]);
-    expect(lone.refusal(setRequest("a", "w".repeat(50)))).toContain("OUT_OF_MEMORY");
-    expect(lone.refusal(setRequest("a", "w")), "which takes no more than before").toBe("apply");
-    lone.store.sweep(sequence(lone.last), 100);
-    expect(lone.present(["a", "b"])).toEqual(["a", "b"]);
+    const primary = shard("none", 10);
+    put(primary, "a", "b");
+    primary.configure({ version: 11, config: { eviction: "none", maxItems: 1 } });
+    expect(primary.store.overflow(100)).toEqual([]);
+    expect(primary.refusal(setRequest("a", "w".repeat(50)))).toContain("OUT_OF_MEMORY");
+    expect(primary.refusal(setRequest("a", "w")), "which takes no more than before").toBe("apply");
+    primary.store.sweep(sequence(primary.last), 100);
+    expect(primary.present(["a", "b"])).toEqual(["a", "b"]);
   });
 });
 
@@ -334,16 +342,16 @@ describe("a replica filled by a catch-up scan", () => {
   );
 
   it("ranks a few refetched items as recently used", () => {
-    const lone = shard("lru", 6);
-    put(lone, ..."abcdef");
+    const primary = shard("lru", 6);
+    put(primary, ..."abcdef");
     const name = { namespace: namespaceId(7), key: utf8("a") };
-    const item = lone.store.copyOf(name);
+    const item = primary.store.copyOf(name);
     if (item === undefined) throw new Error("a is there");
-    lone.store.remove(name);
-    lone.store.remove(name);
-    lone.store.install({ ...item, version: sequence(lone.last) });
-    put(lone, "g");
-    expect(evicted(lone)).toBe("b");
+    primary.store.remove(name);
+    primary.store.remove(name);
+    primary.store.install({ ...item, version: sequence(primary.last) });
+    put(primary, "g");
+    expect(evicted(primary)).toBe("b");
   });
 
   it("accepts deletes and overwrites of items that are not ranked yet", () => {
@@ -363,55 +371,55 @@ describe("a replica filled by a catch-up scan", () => {
 
 describe("a node's counters", () => {
   it("survive the removal of a replica", () => {
-    const lone = new LoneShard({ config: { shareBytes: 3 * 44 } });
-    put(lone, "a", "b", "c", "d");
-    lone.read("d");
-    const retiredStats = () => lone.engine.retiredCounters().flatMap(({ stats }) => stats);
+    const primary = new LoneShard({ config: { shareBytes: 3 * 44 } });
+    put(primary, "a", "b", "c", "d");
+    primary.read("d");
+    const retiredStats = () => primary.engine.retiredCounters().flatMap(({ stats }) => stats);
     expect(retiredStats()).toEqual([]);
-    lone.engine.drop(lone.store.shard);
+    primary.engine.drop(primary.store.shard);
     expect(retiredStats()).toMatchObject([{ name: "n", items: 0, evictedForBytes: 1, hits: 1 }]);
   });
 
   it("are dropped with their namespace, whichever shard applies the deletion", () => {
-    const lone = new LoneShard({ config: { shareBytes: 3 * 44 } });
-    const other = lone.engine.open(shardId(1));
+    const primary = new LoneShard({ config: { shareBytes: 3 * 44 } });
+    const other = primary.engine.open(shardId(1));
     other.apply(sequence(1), { kind: "epoch", epoch: epoch(1) }, shardTime(0));
     other.apply(sequence(2), configRecord(), shardTime(0));
     other.read(namespaceId(7), utf8("missing"), shardTime(0), emptyResult());
-    lone.engine.drop(other.shard);
-    expect(lone.engine.retiredCounters()).toHaveLength(1);
-    lone.log({ kind: "drop", namespace: namespaceId(7), version: 2 });
-    expect(lone.engine.retiredCounters()).toEqual([]);
+    primary.engine.drop(other.shard);
+    expect(primary.engine.retiredCounters()).toHaveLength(1);
+    primary.log({ kind: "drop", namespace: namespaceId(7), version: 2 });
+    expect(primary.engine.retiredCounters()).toEqual([]);
   });
 
   it("exclude evictions that the primary counts for all replicas", () => {
-    const lone = new LoneShard({ config: { shareBytes: 3 * 44 } });
-    lone.store.setPrimary(false);
-    put(lone, "a", "b", "c", "d");
-    lone.read("d");
-    expect(lone.stats()).toMatchObject({ items: 3, evictedForBytes: 0, hits: 1 });
+    const primary = new LoneShard({ config: { shareBytes: 3 * 44 } });
+    primary.store.setPrimary(false);
+    put(primary, "a", "b", "c", "d");
+    primary.read("d");
+    expect(primary.stats()).toMatchObject({ items: 3, evictedForBytes: 0, hits: 1 });
   });
 });
 
 it("evicts the chosen victims even if allocation relocates items", () => {
   const bytesMax = 65_536;
   const config = { shareBytes: 0.9 * bytesMax, config: { eviction: "lru" } } as const;
-  const lone = new LoneShard({ memory: { bytesMax, pageBytes: 1024 }, config });
+  const primary = new LoneShard({ memory: { bytesMax, pageBytes: 1024 }, config });
   const random = new Random(4);
   const held = new Set<string>();
   const set = (key: string, size: number) => {
-    const evaluation = lone.evaluate(setRequest(key, "v".repeat(size)));
+    const evaluation = primary.evaluate(setRequest(key, "v".repeat(size)));
     if (evaluation.kind !== "apply") return;
     for (const record of evaluation.records) {
       if (record.kind === "evict") expect(held.delete(fromUtf8(record.key))).toBe(true);
-      lone.log(record);
+      primary.log(record);
     }
     held.add(key);
   };
   for (let i = 0; i < 400; i++) set(`k${i}`, random.between(1, 60));
   // Holes between small items, which are too small for the larger ones that follow.
   for (const key of [...held].filter(() => random.chance(0.6))) {
-    lone.log({ kind: "delete", namespace: namespaceId(7), key: utf8(key) });
+    primary.log({ kind: "delete", namespace: namespaceId(7), key: utf8(key) });
     held.delete(key);
   }
   for (let i = 0; i < 400; i++) set(`larger${i}`.padEnd(60, "x"), random.between(200, 900));

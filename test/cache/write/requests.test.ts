@@ -25,16 +25,18 @@ describe("a refusal", () => {
   });
 
   it("names the key's length and its range", () => {
-    const lone = shard();
+    const primary = shard();
     const long = "k".repeat(limits.keyBytesMax + 1);
-    expect(lone.refusal(setRequest("", "v"))).toBe(
+    expect(primary.refusal(setRequest("", "v"))).toBe(
       "KEY_TOO_LARGE: key has 0 bytes; expected 1 to 65536",
     );
     for (const request of [setRequest(long, ""), touchRequest(long), incrementRequest(long)]) {
-      expect(lone.refusal(request)).toBe("KEY_TOO_LARGE: key has 65537 bytes; expected 1 to 65536");
+      expect(primary.refusal(request)).toBe(
+        "KEY_TOO_LARGE: key has 65537 bytes; expected 1 to 65536",
+      );
     }
-    expect(lone.refusal(deleteRequest(""))).toContain("KEY_TOO_LARGE");
-    expect(lone.send(setRequest("k".repeat(limits.keyBytesMax), "v")).kind).toBe("apply");
+    expect(primary.refusal(deleteRequest(""))).toContain("KEY_TOO_LARGE");
+    expect(primary.send(setRequest("k".repeat(limits.keyBytesMax), "v")).kind).toBe("apply");
   });
 
   it("names the limit that an item exceeds", () => {
@@ -57,7 +59,7 @@ describe("a refusal", () => {
   });
 
   it("names the field and valid range of any other out-of-range argument", () => {
-    const lone = shard();
+    const primary = shard();
     const rows: readonly [string, Parameters<typeof setRequest>[2]][] = [
       ["ttl_ms is -1; expected 1 to 315360000000", { ttl: -1 }],
       ["ttl_ms is 0;", { ttl: 0 }],
@@ -76,110 +78,110 @@ describe("a refusal", () => {
       ["a tag is malformed text", { tags: ["\ud800"] }],
     ];
     for (const [text, more] of rows) {
-      expect(lone.refusal(setRequest("k", "v", more))).toContain(`INVALID_ARGUMENT: ${text}`);
+      expect(primary.refusal(setRequest("k", "v", more))).toContain(`INVALID_ARGUMENT: ${text}`);
     }
-    expect(lone.refusal(touchRequest("k", { ttl: -1 }))).toContain("ttl_ms is -1");
-    expect(lone.refusal(incrementRequest("k", { delta: 0.5 }))).toContain("delta is 0.5");
-    expect(lone.refusal(incrementRequest("k", { initial: 2 ** 53 }))).toContain("initial is");
-    expect(lone.refusal(incrementRequest("k", { ttl: -1 }))).toContain("ttl_ms is -1");
-    expect(lone.refusal(invalidateRequest([""]))).toContain("a tag has 0 bytes");
-    expect(lone.read("k")).toBeUndefined();
+    expect(primary.refusal(touchRequest("k", { ttl: -1 }))).toContain("ttl_ms is -1");
+    expect(primary.refusal(incrementRequest("k", { delta: 0.5 }))).toContain("delta is 0.5");
+    expect(primary.refusal(incrementRequest("k", { initial: 2 ** 53 }))).toContain("initial is");
+    expect(primary.refusal(incrementRequest("k", { ttl: -1 }))).toContain("ttl_ms is -1");
+    expect(primary.refusal(invalidateRequest([""]))).toContain("a tag has 0 bytes");
+    expect(primary.read("k")).toBeUndefined();
   });
 });
 
 describe("a condition", () => {
-  const attempt = (lone: LoneShard, condition: SetCondition) =>
-    lone.send(setRequest("k", "new", { condition }));
+  const attempt = (primary: LoneShard, condition: SetCondition) =>
+    primary.send(setRequest("k", "new", { condition }));
 
   it("if-absent and if-present looks at live items only", () => {
-    const lone = shard();
-    expect(attempt(lone, { kind: "if-present" })).toMatchObject({ status: "CONDITION_NOT_MET" });
-    expect(attempt(lone, { kind: "if-absent" }).kind).toBe("apply");
-    const version = lone.last;
-    expect(attempt(lone, { kind: "if-absent" })).toMatchObject({
+    const primary = shard();
+    expect(attempt(primary, { kind: "if-present" })).toMatchObject({ status: "CONDITION_NOT_MET" });
+    expect(attempt(primary, { kind: "if-absent" }).kind).toBe("apply");
+    const version = primary.last;
+    expect(attempt(primary, { kind: "if-absent" })).toMatchObject({
       kind: "answer",
       status: "CONDITION_NOT_MET",
       version,
       reveals: version,
     });
-    expect(attempt(lone, { kind: "if-present" }).kind).toBe("apply");
-    lone.send(setRequest("k", "old", { ttl: 10 }));
-    lone.now += 10;
-    expect(attempt(lone, { kind: "if-present" })).toMatchObject({ version: 0 });
-    expect(attempt(lone, { kind: "if-absent" }).kind).toBe("apply");
-    lone.send(invalidateRequest([]));
-    expect(attempt(lone, { kind: "if-absent" }).kind).toBe("apply");
+    expect(attempt(primary, { kind: "if-present" }).kind).toBe("apply");
+    primary.send(setRequest("k", "old", { ttl: 10 }));
+    primary.now += 10;
+    expect(attempt(primary, { kind: "if-present" })).toMatchObject({ version: 0 });
+    expect(attempt(primary, { kind: "if-absent" }).kind).toBe("apply");
+    primary.send(invalidateRequest([]));
+    expect(attempt(primary, { kind: "if-absent" }).kind).toBe("apply");
   });
 
   it("if-version requires exactly the live item's version", () => {
-    const lone = shard();
-    expect(attempt(lone, { kind: "if-version", version: 0 }).kind).toBe("answer");
-    lone.send(setRequest("k", "v"));
-    const version = lone.last;
-    expect(attempt(lone, { kind: "if-version", version: version - 1 }).kind).toBe("answer");
-    expect(attempt(lone, { kind: "if-version", version }).kind).toBe("apply");
-    expect(attempt(lone, { kind: "if-version", version }).kind).toBe("answer");
+    const primary = shard();
+    expect(attempt(primary, { kind: "if-version", version: 0 }).kind).toBe("answer");
+    primary.send(setRequest("k", "v"));
+    const version = primary.last;
+    expect(attempt(primary, { kind: "if-version", version: version - 1 }).kind).toBe("answer");
+    expect(attempt(primary, { kind: "if-version", version }).kind).toBe("apply");
+    expect(attempt(primary, { kind: "if-version", version }).kind).toBe("answer");
   });
 
   it("source-version stores an equal or higher one and remembers the highest", () => {
-    const lone = shard();
-    expect(attempt(lone, { kind: "source-version", version: 5 }).kind).toBe("apply");
-    expect(attempt(lone, { kind: "source-version", version: 4 }).kind).toBe("answer");
-    expect(attempt(lone, { kind: "source-version", version: 5 }).kind).toBe("apply");
-    lone.send(setRequest("k", "without a version"));
-    lone.send(setRequest("k", "7"));
-    lone.send(incrementRequest("k"));
-    expect(attempt(lone, { kind: "source-version", version: 4 }).kind).toBe("answer");
-    lone.send(deleteRequest("k"));
-    expect(attempt(lone, { kind: "source-version", version: 1 }).kind).toBe("apply");
+    const primary = shard();
+    expect(attempt(primary, { kind: "source-version", version: 5 }).kind).toBe("apply");
+    expect(attempt(primary, { kind: "source-version", version: 4 }).kind).toBe("answer");
+    expect(attempt(primary, { kind: "source-version", version: 5 }).kind).toBe("apply");
+    primary.send(setRequest("k", "without a version"));
+    primary.send(setRequest("k", "7"));
+    primary.send(incrementRequest("k"));
+    expect(attempt(primary, { kind: "source-version", version: 4 }).kind).toBe("answer");
+    primary.send(deleteRequest("k"));
+    expect(attempt(primary, { kind: "source-version", version: 1 }).kind).toBe("apply");
   });
 });
 
 describe("the write concern", () => {
-  const isInsync = (lone: LoneShard, request: Parameters<LoneShard["send"]>[0]) => {
-    const evaluation = lone.send(request);
+  const isInsync = (primary: LoneShard, request: Parameters<LoneShard["send"]>[0]) => {
+    const evaluation = primary.send(request);
     return evaluation.kind === "refuse" ? evaluation.code : evaluation.insync;
   };
 
   it("is the request's, or else the namespace's", () => {
-    const lone = shard({ writeConcern: "insync" });
-    expect(isInsync(lone, setRequest("a", "v"))).toBe(true);
-    expect(isInsync(lone, setRequest("b", "v", { writeConcern: "async" }))).toBe(false);
-    expect(isInsync(lone, touchRequest("b"))).toBe(true);
+    const primary = shard({ writeConcern: "insync" });
+    expect(isInsync(primary, setRequest("a", "v"))).toBe(true);
+    expect(isInsync(primary, setRequest("b", "v", { writeConcern: "async" }))).toBe(false);
+    expect(isInsync(primary, touchRequest("b"))).toBe(true);
     expect(isInsync(shard(), setRequest("a", "v"))).toBe(false);
     expect(isInsync(shard(), incrementRequest("a", { writeConcern: "insync" }))).toBe(true);
   });
 
   it("coherent is in-sync exactly when a live value is replaced", () => {
-    const lone = shard({ writeConcern: "coherent" });
-    expect(isInsync(lone, setRequest("a", "v", { ttl: 5 }))).toBe(false);
-    expect(isInsync(lone, setRequest("a", "v", { ttl: 5 }))).toBe(true);
-    lone.now += 5;
-    expect(isInsync(lone, setRequest("a", "1"))).toBe(false);
-    expect(isInsync(lone, incrementRequest("a"))).toBe(true);
-    expect(isInsync(lone, touchRequest("a"))).toBe(false);
+    const primary = shard({ writeConcern: "coherent" });
+    expect(isInsync(primary, setRequest("a", "v", { ttl: 5 }))).toBe(false);
+    expect(isInsync(primary, setRequest("a", "v", { ttl: 5 }))).toBe(true);
+    primary.now += 5;
+    expect(isInsync(primary, setRequest("a", "1"))).toBe(false);
+    expect(isInsync(primary, incrementRequest("a"))).toBe(true);
+    expect(isInsync(primary, touchRequest("a"))).toBe(false);
   });
 
   it("of deletes and invalidations is always in-sync, whether or not they match an item", () => {
-    const lone = shard();
-    expect(isInsync(lone, deleteRequest("a"))).toBe(true);
-    expect(isInsync(lone, invalidateRequest(["t"]))).toBe(true);
-    expect(isInsync(lone, invalidateRequest([]))).toBe(true);
+    const primary = shard();
+    expect(isInsync(primary, deleteRequest("a"))).toBe(true);
+    expect(isInsync(primary, invalidateRequest(["t"]))).toBe(true);
+    expect(isInsync(primary, invalidateRequest([]))).toBe(true);
   });
 
   it("of an async request still waits for an in-sync record that its reply reveals", () => {
-    const lone = shard();
+    const primary = shard();
     const ifAbsent = setRequest("a", "v", { condition: { kind: "if-absent" } });
-    lone.send(setRequest("a", "v", { writeConcern: "async" }));
-    expect(isInsync(lone, ifAbsent)).toBe(false);
-    lone.send(setRequest("a", "v", { writeConcern: "insync" }));
-    const version = lone.last;
-    expect(lone.evaluate(ifAbsent)).toMatchObject({ insync: true, reveals: version });
-    lone.send(deleteRequest("a"));
-    const deleted = lone.last;
+    primary.send(setRequest("a", "v", { writeConcern: "async" }));
+    expect(isInsync(primary, ifAbsent)).toBe(false);
+    primary.send(setRequest("a", "v", { writeConcern: "insync" }));
+    const version = primary.last;
+    expect(primary.evaluate(ifAbsent)).toMatchObject({ insync: true, reveals: version });
+    primary.send(deleteRequest("a"));
+    const deleted = primary.last;
     const ifPresent = setRequest("a", "v", { condition: { kind: "if-present" } });
-    expect(lone.evaluate(ifPresent)).toMatchObject({ insync: true, reveals: deleted });
-    expect(lone.evaluate(touchRequest("a"))).toMatchObject({
+    expect(primary.evaluate(ifPresent)).toMatchObject({ insync: true, reveals: deleted });
+    expect(primary.evaluate(touchRequest("a"))).toMatchObject({
       status: "MISS",
       insync: true,
       reveals: deleted,
@@ -189,175 +191,175 @@ describe("the write concern", () => {
 
 describe("a read", () => {
   it("returns value, version, expiry and time of writing, and reveals in-sync records only", () => {
-    const lone = shard();
-    lone.send(setRequest("a", "v", { ttl: 50 }));
-    expect(lone.read("a")).toEqual({
+    const primary = shard();
+    primary.send(setRequest("a", "v", { ttl: 50 }));
+    expect(primary.read("a")).toEqual({
       value: "v",
-      version: lone.last,
+      version: primary.last,
       expiresAt: 1050,
       writtenAt: 1000,
       reveals: 0,
     });
-    lone.send(setRequest("b", "v", { writeConcern: "insync" }));
-    expect(lone.read("b")?.reveals).toBe(lone.last);
+    primary.send(setRequest("b", "v", { writeConcern: "insync" }));
+    expect(primary.read("b")?.reveals).toBe(primary.last);
   });
 
   it("misses from the exact millisecond of expiry, without writing a record", () => {
-    const lone = shard();
-    lone.send(setRequest("a", "v", { ttl: 50 }));
-    lone.now = 1049;
-    expect(lone.read("a")?.value).toBe("v");
-    lone.now = 1050;
-    expect(lone.read("a")).toBeUndefined();
-    expect(lone.revealedByMiss("a")).toBe(0);
+    const primary = shard();
+    primary.send(setRequest("a", "v", { ttl: 50 }));
+    primary.now = 1049;
+    expect(primary.read("a")?.value).toBe("v");
+    primary.now = 1050;
+    expect(primary.read("a")).toBeUndefined();
+    expect(primary.revealedByMiss("a")).toBe(0);
   });
 
   it("reveals the delete or the invalidation behind a miss", () => {
-    const lone = shard();
-    lone.send(setRequest("a", "v", { tags: ["t"] }));
-    expect(lone.revealedByMiss("other")).toBe(0);
-    lone.send(deleteRequest("a"));
-    expect(lone.revealedByMiss("a")).toBe(lone.last);
-    lone.send(setRequest("b", "v", { tags: ["t"] }));
-    lone.send(invalidateRequest(["t"]));
-    expect(lone.revealedByMiss("b")).toBe(lone.last);
+    const primary = shard();
+    primary.send(setRequest("a", "v", { tags: ["t"] }));
+    expect(primary.revealedByMiss("other")).toBe(0);
+    primary.send(deleteRequest("a"));
+    expect(primary.revealedByMiss("a")).toBe(primary.last);
+    primary.send(setRequest("b", "v", { tags: ["t"] }));
+    primary.send(invalidateRequest(["t"]));
+    expect(primary.revealedByMiss("b")).toBe(primary.last);
   });
 
   it("counts hits and misses", () => {
-    const lone = shard();
-    lone.send(setRequest("a", "v"));
-    for (const key of ["a", "a", "b"]) lone.read(key);
-    expect(lone.stats()).toMatchObject({ hits: 2, misses: 1, items: 1 });
-    expect(lone.read("a", 99)).toBeUndefined();
+    const primary = shard();
+    primary.send(setRequest("a", "v"));
+    for (const key of ["a", "a", "b"]) primary.read(key);
+    expect(primary.stats()).toMatchObject({ hits: 2, misses: 1, items: 1 });
+    expect(primary.read("a", 99)).toBeUndefined();
   });
 
   it("is not changed by a caller that reuses its buffers", () => {
-    const lone = shard();
+    const primary = shard();
     const buffer = Buffer.from("value");
-    lone.send(setRequest("a", buffer));
+    primary.send(setRequest("a", buffer));
     buffer.fill(0);
-    expect(lone.read("a")?.value).toBe("value");
+    expect(primary.read("a")?.value).toBe("value");
   });
 });
 
 describe("the time to live", () => {
-  const expiryOf = (lone: LoneShard, more: Parameters<typeof setRequest>[2], key = "k") => {
-    lone.send(setRequest(key, "v", more));
-    return lone.read(key)?.expiresAt;
+  const expiryOf = (primary: LoneShard, more: Parameters<typeof setRequest>[2], key = "k") => {
+    primary.send(setRequest(key, "v", more));
+    return primary.read(key)?.expiresAt;
   };
 
   it("is the request's, else the namespace's default, else none", () => {
-    const lone = shard({ ttlDefaultMs: 500 });
-    expect(expiryOf(lone, { ttl: 70 })).toBe(1070);
-    expect(expiryOf(lone, { ttl: "default" })).toBe(1500);
-    expect(expiryOf(lone, { ttl: "none" })).toBe(0);
+    const primary = shard({ ttlDefaultMs: 500 });
+    expect(expiryOf(primary, { ttl: 70 })).toBe(1070);
+    expect(expiryOf(primary, { ttl: "default" })).toBe(1500);
+    expect(expiryOf(primary, { ttl: "none" })).toBe(0);
     expect(expiryOf(shard(), { ttl: "default" })).toBe(0);
   });
 
   it("is capped by the namespace's maximum, even if none was requested", () => {
-    const lone = shard({ ttlMaxMs: 100 });
-    expect(expiryOf(lone, { ttl: 99 })).toBe(1099);
-    expect(expiryOf(lone, { ttl: 101 })).toBe(1100);
-    expect(expiryOf(lone, { ttl: "none" })).toBe(1100);
-    expect(expiryOf(lone, { ttl: "default" })).toBe(1100);
-    lone.send(touchRequest("k", { ttl: "none" }));
-    expect(lone.read("k")?.expiresAt).toBe(1100);
+    const primary = shard({ ttlMaxMs: 100 });
+    expect(expiryOf(primary, { ttl: 99 })).toBe(1099);
+    expect(expiryOf(primary, { ttl: 101 })).toBe(1100);
+    expect(expiryOf(primary, { ttl: "none" })).toBe(1100);
+    expect(expiryOf(primary, { ttl: "default" })).toBe(1100);
+    primary.send(touchRequest("k", { ttl: "none" }));
+    expect(primary.read("k")?.expiresAt).toBe(1100);
   });
 
   it("is jittered deterministically and never exceeds the requested TTL", () => {
-    const lone = shard({ ttlJitterPct: 20 });
+    const primary = shard({ ttlJitterPct: 20 });
     const expiries = Array.from({ length: 200 }, (_, i) =>
-      expiryOf(lone, { ttl: 10_000 }, `k${i}`),
+      expiryOf(primary, { ttl: 10_000 }, `k${i}`),
     );
     const ttls = expiries.map((at) => (at ?? 0) - 1000);
     expect(Math.max(...ttls)).toBeLessThanOrEqual(10_000);
     expect(Math.min(...ttls)).toBeGreaterThanOrEqual(8000);
     expect(Math.max(...ttls) - Math.min(...ttls)).toBeGreaterThan(1500);
-    expect(lone.evaluate(setRequest("x", "v", { ttl: 1000 }))).toEqual(
-      lone.evaluate(setRequest("x", "v", { ttl: 1000 })),
+    expect(primary.evaluate(setRequest("x", "v", { ttl: 1000 }))).toEqual(
+      primary.evaluate(setRequest("x", "v", { ttl: 1000 })),
     );
-    expect(expiryOf(lone, { ttl: 10_000, ttlJitterPct: 0 })).toBe(11_000);
-    expect(expiryOf(lone, { ttl: 1, ttlJitterPct: 100 })).toBe(1001);
+    expect(expiryOf(primary, { ttl: 10_000, ttlJitterPct: 0 })).toBe(11_000);
+    expect(expiryOf(primary, { ttl: 1, ttlJitterPct: 100 })).toBe(1001);
   });
 
   it("ends on a whole millisecond in the future for any clock value", () => {
-    const lone = shard();
-    lone.now = 1000.25;
-    expect(expiryOf(lone, { ttl: 1 })).toBe(1002);
+    const primary = shard();
+    primary.now = 1000.25;
+    expect(expiryOf(primary, { ttl: 1 })).toBe(1002);
   });
 
   it("is changed by a touch, which changes neither value, version nor stamp", () => {
-    const lone = shard();
-    lone.send(setRequest("k", "v", { ttl: 50, tags: ["t"] }));
-    const version = lone.last;
-    expect(lone.send(touchRequest("k", { ttl: 900 }))).toMatchObject({
+    const primary = shard();
+    primary.send(setRequest("k", "v", { ttl: 50, tags: ["t"] }));
+    const version = primary.last;
+    expect(primary.send(touchRequest("k", { ttl: 900 }))).toMatchObject({
       existed: true,
       outcome: { status: "TOUCHED", expiresAt: 1900 },
     });
-    expect(lone.read("k")).toMatchObject({ value: "v", version, expiresAt: 1900 });
-    lone.send(touchRequest("k", { ttl: "none" }));
-    expect(lone.read("k")?.expiresAt).toBe(0);
-    lone.send(invalidateRequest(["t"]));
-    expect(lone.evaluate(touchRequest("k"))).toMatchObject({ status: "MISS", version: 0 });
+    expect(primary.read("k")).toMatchObject({ value: "v", version, expiresAt: 1900 });
+    primary.send(touchRequest("k", { ttl: "none" }));
+    expect(primary.read("k")?.expiresAt).toBe(0);
+    primary.send(invalidateRequest(["t"]));
+    expect(primary.evaluate(touchRequest("k"))).toMatchObject({ status: "MISS", version: 0 });
   });
 });
 
 describe("an increment", () => {
-  const sumOf = (lone: LoneShard, more: Parameters<typeof incrementRequest>[1]) => {
-    const evaluation = lone.send(incrementRequest("k", more));
+  const sumOf = (primary: LoneShard, more: Parameters<typeof incrementRequest>[1]) => {
+    const evaluation = primary.send(incrementRequest("k", more));
     return evaluation.kind === "refuse" ? evaluation.code : evaluation.outcome.value;
   };
 
   it("starts from the initial value on a missing key, and logs the result", () => {
-    const lone = shard();
-    expect(sumOf(lone, { initial: 10, delta: 5, ttl: 20 })).toBe(15);
-    expect(lone.records.at(-1)?.record).toMatchObject({ kind: "set", value: utf8("15") });
-    expect(sumOf(lone, { delta: -20 })).toBe(-5);
-    expect(lone.read("k")).toMatchObject({ value: "-5", expiresAt: 1020 });
-    lone.now += 20;
-    expect(sumOf(lone, { initial: 1 })).toBe(2);
-    lone.send(invalidateRequest([]));
-    expect(sumOf(lone, { initial: 7, delta: 0 })).toBe(7);
+    const primary = shard();
+    expect(sumOf(primary, { initial: 10, delta: 5, ttl: 20 })).toBe(15);
+    expect(primary.records.at(-1)?.record).toMatchObject({ kind: "set", value: utf8("15") });
+    expect(sumOf(primary, { delta: -20 })).toBe(-5);
+    expect(primary.read("k")).toMatchObject({ value: "-5", expiresAt: 1020 });
+    primary.now += 20;
+    expect(sumOf(primary, { initial: 1 })).toBe(2);
+    primary.send(invalidateRequest([]));
+    expect(sumOf(primary, { initial: 7, delta: 0 })).toBe(7);
   });
 
   it("keeps expiry, tags and stamp of the item", () => {
-    const lone = shard();
-    lone.send(setRequest("k", "41", { ttl: 50, tags: ["t"], graceMs: 9 }));
-    const stamp = lone.last - 1;
-    for (let i = 0; i < 3; i++) lone.send(deleteRequest("other"));
-    expect(sumOf(lone, { ttl: 10_000 })).toBe(42);
-    const record = lone.records.at(-1)?.record;
+    const primary = shard();
+    primary.send(setRequest("k", "41", { ttl: 50, tags: ["t"], graceMs: 9 }));
+    const stamp = primary.last - 1;
+    for (let i = 0; i < 3; i++) primary.send(deleteRequest("other"));
+    expect(sumOf(primary, { ttl: 10_000 })).toBe(42);
+    const record = primary.records.at(-1)?.record;
     expect(record).toMatchObject({ expiresAt: 1050, tags: ["t"], graceMs: 9, stamp });
-    lone.send(invalidateRequest(["t"]));
-    expect(lone.read("k")).toBeUndefined();
+    primary.send(invalidateRequest(["t"]));
+    expect(primary.read("k")).toBeUndefined();
   });
 
   it("rejects non-integer values and unsafe results", () => {
     for (const text of ["", "x", "1.5", " 1", "1 ", "+1", "01", "-0", "1e3", "9007199254740993"]) {
-      const lone = shard();
-      lone.send(setRequest("k", text));
-      expect(sumOf(lone, {}), JSON.stringify(text)).toBe("NOT_AN_INTEGER");
-      expect(lone.read("k")?.value).toBe(text);
+      const primary = shard();
+      primary.send(setRequest("k", text));
+      expect(sumOf(primary, {}), JSON.stringify(text)).toBe("NOT_AN_INTEGER");
+      expect(primary.read("k")?.value).toBe(text);
     }
-    const lone = shard();
-    lone.send(setRequest("k", String(Number.MAX_SAFE_INTEGER)));
-    expect(sumOf(lone, {})).toBe("NOT_AN_INTEGER");
-    expect(sumOf(lone, { delta: -1 })).toBe(Number.MAX_SAFE_INTEGER - 1);
+    const subject = shard();
+    subject.send(setRequest("k", String(Number.MAX_SAFE_INTEGER)));
+    expect(sumOf(subject, {})).toBe("NOT_AN_INTEGER");
+    expect(sumOf(subject, { delta: -1 })).toBe(Number.MAX_SAFE_INTEGER - 1);
     expect(sumOf(shard(), { initial: Number.MAX_SAFE_INTEGER })).toBe("NOT_AN_INTEGER");
   });
 });
 
 describe("a delete", () => {
   it("writes one record even for a missing key, and reports whether it existed", () => {
-    const lone = shard();
-    lone.send(setRequest("k", "v"));
-    expect(lone.send(deleteRequest("k"))).toMatchObject({ existed: true });
-    expect(lone.read("k")).toBeUndefined();
-    const again = lone.send(deleteRequest("k"));
+    const primary = shard();
+    primary.send(setRequest("k", "v"));
+    expect(primary.send(deleteRequest("k"))).toMatchObject({ existed: true });
+    expect(primary.read("k")).toBeUndefined();
+    const again = primary.send(deleteRequest("k"));
     expect(again).toMatchObject({ existed: false, insync: true });
     expect(again.kind === "apply" && again.records).toHaveLength(1);
-    lone.send(setRequest("k", "v", { ttl: 1 }));
-    lone.now += 1;
-    expect(lone.send(deleteRequest("k"))).toMatchObject({ existed: false });
+    primary.send(setRequest("k", "v", { ttl: 1 }));
+    primary.now += 1;
+    expect(primary.send(deleteRequest("k"))).toMatchObject({ existed: false });
   });
 });

@@ -207,7 +207,7 @@ export class World {
       for (const deliver of this.#late.splice(0)) deliver();
       this.pump();
       this.beat();
-      this.#careForReplicas();
+      this.#maintainReplicas();
       this.pump();
     }
   }
@@ -310,7 +310,7 @@ export class World {
   }
 
   /** Primaries add replicas that caught up, and remove unresponsive and surplus ones. */
-  #careForReplicas(): void {
+  #maintainReplicas(): void {
     if (!this.catchesUp) return;
     for (const { id } of this.state.shards) {
       const shard = this.shard(id);

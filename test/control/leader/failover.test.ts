@@ -8,13 +8,13 @@ type Positions = Readonly<Record<string, number>>;
 
 function choose(
   machine: Machine,
-  answers: Positions,
+  responses: Positions,
   primaries: Positions = {},
 ): string | undefined {
   const chosen = chooseSuccessor({
     nodes: machine.state.nodes,
     shard: machine.shard(0),
-    positions: Object.entries(answers).map(([name, position]) => ({
+    positions: Object.entries(responses).map(([name, position]) => ({
       member: machine.member(name),
       position: position as Sequence,
     })),

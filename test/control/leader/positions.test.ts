@@ -18,11 +18,11 @@ function roundsUntilResponse(farMs: number): number {
   for (let count = 1; count < 20; count++) {
     const queries = rounds.begin([{ shard, candidates: [near, far] }], now);
     const round = queries[0]?.message.round ?? 0;
-    const answer = { kind: "position-answer", term, round } as const;
+    const response = { kind: "position-answer", term, round } as const;
     const report = { shard: shard.id, epoch: shard.epoch, tailEpoch: shard.epoch, staged: false };
     const answers = [{ ...report, position: 5 as Sequence }];
     const receive = ({ node, incarnation }: typeof near) =>
-      rounds.onResponse(node, { ...answer, incarnation, answers });
+      rounds.onResponse(node, { ...response, incarnation, answers });
     receive(near);
     const respondsAt = after(now, farMs);
     while (!rounds.isOver(new PlanTime(now), true)) {

@@ -16,7 +16,7 @@ import { memoryMbMostOf } from "./worker-program.js";
 
 const updates = 300;
 /** Reads that each client has in progress while the cache is filled. */
-const readsAtOnce = 16;
+const readConcurrency = 16;
 /** The longest time from an UPDATE until no reader gets the old row, at the 99th percentile. */
 const targetMs = 50;
 const parts = ["updates", "bulk", "chaos", "behind"];
@@ -50,7 +50,7 @@ async function updateToReaders(scene: Scene): Promise<{ p50: number; p99: number
 async function bulk(scene: Scene, rows: number) {
   const ids = Array.from({ length: 2000 }, (_, at) => 1 + Math.floor((at * rows) / 2000));
   const waiting = ids.values();
-  const callers = Array.from({ length: readsAtOnce }, () => scene.clients).flat();
+  const callers = Array.from({ length: readConcurrency }, () => scene.clients).flat();
   await Promise.all(
     callers.map(async (client) => {
       for (const id of waiting) await scene.read(client, id);

@@ -60,7 +60,7 @@ export class ThroughWriters {
     const { rows } = await this.#scene.rows.query<Account>("SELECT id, turn FROM accounts");
     const turns = new Map(rows.map((row) => [row.id, row.turn]));
     this.#rows.forEach((row, id) => {
-      this.#judge(id, row.acknowledged, turns.get(id), "table");
+      this.#check(id, row.acknowledged, turns.get(id), "table");
     });
   }
 
@@ -97,7 +97,7 @@ export class ThroughWriters {
       try {
         const cached = await accounts.get(`${id}`);
         this.counts.read++;
-        this.#judge(id, acknowledged, cached?.turn, "cache");
+        this.#check(id, acknowledged, cached?.turn, "cache");
       } catch {
         // A read may fail while its node or all workers are dead.
       }
@@ -106,7 +106,7 @@ export class ThroughWriters {
   }
 
   /** @param acknowledged the last write that was acknowledged when the read began */
-  #judge(id: number, acknowledged: number, turn: number | undefined, where: string): void {
+  #check(id: number, acknowledged: number, turn: number | undefined, where: string): void {
     const row = this.#rows[id];
     if (row === undefined) return;
     const isPossible = (one: number): boolean => {

@@ -5,7 +5,7 @@ import { Evictor } from "../../../src/driver/shard/evictor.js";
 import { CacheError } from "../../../src/model/cache-error.js";
 import { shardId } from "../../../src/model/ids.js";
 
-it("sends evictions to the backups before the write that has waited for them", () => {
+it("replicates evictions before the write that waited for them", () => {
   const events: string[] = [];
   const log = (event: string): boolean => events.push(event) > 0;
   const ignore = (): void => undefined;

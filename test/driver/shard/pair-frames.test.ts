@@ -56,12 +56,10 @@ describe("a cumulative acknowledgement", () => {
     const { frames, sent, acksOf } = framesOf(sender);
     frames.add(receiver, heartbeat(3, 2 ** 33));
     expect(sent().map(({ number }) => number)).toEqual([1]);
-    const answer = { first: 1, last: 1, exceptions: [] };
+    const ack = { first: 1, last: 1, exceptions: [] };
     const at = { sequence: 2 ** 33, staged: 2 ** 33, cursor: walkEnd };
-    expect(acksOf(receiver, answer)).toEqual([
-      { kind: "ack", shard: 3, epoch: 43, round: 4, ...at },
-    ]);
-    expect(acksOf(receiver, answer)).toEqual([]);
+    expect(acksOf(receiver, ack)).toEqual([{ kind: "ack", shard: 3, epoch: 43, round: 4, ...at }]);
+    expect(acksOf(receiver, ack)).toEqual([]);
   });
 
   it("finds no ledger once its node was removed", () => {
@@ -70,22 +68,22 @@ describe("a cumulative acknowledgement", () => {
     for (const to of [receiver, other]) frames.add(to, heartbeat(0, 5));
     sent();
     frames.forget(receiver.node);
-    const answer = { first: 1, last: 1, exceptions: [] };
-    expect(acksOf(receiver, answer)).toEqual([]);
-    expect(acksOf(other, answer)).toHaveLength(1);
+    const ack = { first: 1, last: 1, exceptions: [] };
+    expect(acksOf(receiver, ack)).toEqual([]);
+    expect(acksOf(other, ack)).toHaveLength(1);
   });
 
   it("is ignored if its frame is unsent or went to another process", () => {
     const { frames, sent, acksOf } = framesOf(sender);
-    const answer = { first: 1, last: 1, exceptions: [] };
+    const ack = { first: 1, last: 1, exceptions: [] };
     frames.add(receiver, heartbeat(0, 5));
-    expect(acksOf(receiver, answer)).toEqual([]);
+    expect(acksOf(receiver, ack)).toEqual([]);
     sent();
-    expect(acksOf(process("n2", 1), answer)).toEqual([]);
-    expect(acksOf(receiver, answer)).toHaveLength(1);
+    expect(acksOf(process("n2", 1), ack)).toEqual([]);
+    expect(acksOf(receiver, ack)).toHaveLength(1);
     frames.add(receiver, heartbeat(0, 6));
     sent();
-    expect(acksOf(process("n2", 3), { ...answer, last: 2 })).toEqual([]);
+    expect(acksOf(process("n2", 3), { ...ack, last: 2 })).toEqual([]);
   });
 
   it("is delayed to the next tick unless a write may be waiting", () => {

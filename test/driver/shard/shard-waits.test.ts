@@ -68,7 +68,7 @@ it("serves the longest waiters first, counting time waited on other nodes", () =
   expect(responses).toEqual(["moved takes", "new takes", "newer takes"]);
 });
 
-it("gives nothing to callers that have left", () => {
+it("delivers nothing to disconnected callers", () => {
   const { waits, ask, push, responses, gone } = shard();
   for (const name of ["gone", "ended", "last"]) ask(name);
   gone.add("gone");
@@ -90,7 +90,7 @@ it("returns on timeout, and immediately when the shard moves", () => {
   expect(waits.isAwaited).toBe(false);
 });
 
-it("wakes many callers in slices, in their order", () => {
+it("wakes many waiters in batches, in FIFO order", () => {
   const { waits, ask, push, responses } = shard(1);
   const names = Array.from({ length: 500 }, (_, at) => `c${at}`);
   for (const name of names) ask(name);

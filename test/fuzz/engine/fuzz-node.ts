@@ -1,5 +1,5 @@
-// A node's cache engine whose memory can run out: while the node is starved, the system gives it no
-// more, and what needs memory must fail without having changed anything.
+// A cache engine with injectable allocation failures. An operation that cannot allocate must fail
+// without side effects.
 
 import { createCacheEngine } from "../../../src/cache/cache-engine.js";
 import type { ClusterVersion } from "../../../src/model/cluster-version.js";

@@ -33,7 +33,7 @@ export class FuzzShard {
   readonly #random: Random;
   readonly #swarm: Swarm;
   readonly #requests: RequestMaker;
-  readonly #judge: Judge;
+  readonly #check: Judge;
   /** The effect of each kind of step, in a namespace or beside it. */
   readonly #steps: Readonly<Record<ShardStep, (name: string) => void>> = {
     set: (name) => this.#mutate(this.#requests.set(name, this.model, this.copies.last)),
@@ -78,7 +78,7 @@ export class FuzzShard {
     this.model = new FuzzModel(options.limits, (namespace, key) =>
       copies.primary.hashOf(this.#nameOf(namespace, key)),
     );
-    this.#judge = new Judge(this.model, copies);
+    this.#check = new Judge(this.model, copies);
     for (const name of options.swarm.namespaces) this.#create(name);
   }
 
@@ -107,7 +107,7 @@ export class FuzzShard {
       same(`concern of ${expected.key}`, item.insync, expected.insync);
     }
     for (const store of [copies.primary, copies.backup]) {
-      for (const stats of store.stats()) this.#judge.bytes(stats);
+      for (const stats of store.stats()) this.#check.bytes(stats);
     }
   }
 
@@ -149,21 +149,21 @@ export class FuzzShard {
       same("the record of the short cut", lastOf(plain), lastOf(records));
       // Each expiry scan resumes where the last one stopped, so the two may pick different victims.
       const put = expected.kind === "apply" ? expected.put : undefined;
-      if (put !== undefined) this.#judge.victims(put, plain.slice(0, -1));
+      if (put !== undefined) this.#check.victims(put, plain.slice(0, -1));
       same("whether the short cut evicts", plain.length > 1, records.length > 1);
     }
     const isFull =
       evaluation.kind === "refuse" && /^(OUT_OF_MEMORY|OVERLOADED)$/.test(evaluation.code);
     if (isFull && expected.kind === "apply") {
-      this.#judge.refusal(expected.put);
+      this.#check.refusal(expected.put);
       return;
     }
     judgeEvaluation(request, evaluation, expected);
     if (evaluation.kind !== "apply") return;
     const put = expected.kind === "apply" ? expected.put : undefined;
-    if (put !== undefined) this.#judge.victims(put, evaluation.records.slice(0, -1));
+    if (put !== undefined) this.#check.victims(put, evaluation.records.slice(0, -1));
     for (const record of evaluation.records) this.#apply(record);
-    if (put !== undefined) this.#judge.room(put.namespace);
+    if (put !== undefined) this.#check.room(put.namespace);
   }
 
   /** Logs a record and lets the model do the same. */
@@ -219,7 +219,7 @@ export class FuzzShard {
     }
     model.dead.clear();
     for (const store of [copies.primary, copies.backup]) {
-      for (const stats of store.stats()) this.#judge.bytes(stats);
+      for (const stats of store.stats()) this.#check.bytes(stats);
     }
   }
 

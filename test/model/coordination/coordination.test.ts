@@ -72,9 +72,9 @@ describe("a lock", () => {
     let state: LockState = free;
     let fence = 0;
     const send = (owner: string, now: number, want: "take" | "renew" | "leave" = "take") => {
-      const answer = decide(state, { ...request, owner, want }, { now, nextFence: ++fence });
-      state = answer.state ?? state;
-      return answer;
+      const response = decide(state, { ...request, owner, want }, { now, nextFence: ++fence });
+      state = response.state ?? state;
+      return response;
     };
     expect(send("a", 0).fence).toBe(1);
     expect(send("b", 1)).toMatchObject({ fence: 0, ahead: 1, heldMs: 999 });

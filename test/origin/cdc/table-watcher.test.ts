@@ -11,7 +11,7 @@ it("also waits for replicas to replay commits made after the schema snapshot", a
   // A transaction is open at first. Its commit ends at 200, and the replica has the log up to 150.
   const snapshots = ["7:8:7", "7:8:7", "8:8:"];
   let end = 100n;
-  const asked: LogPosition[] = [];
+  const requested: LogPosition[] = [];
   const database = {
     snapshot: async () => {
       const [text = "8:8:"] = snapshots.splice(0, 1);
@@ -33,20 +33,20 @@ it("also waits for replicas to replay commits made after the schema snapshot", a
     before: undefined,
     read: () => undefined,
     isReplayed: async (position) => {
-      asked.push(position);
-      return asked.length > 3;
+      requested.push(position);
+      return requested.length > 3;
     },
     clear: async (suspect) => void cleared.push([...suspect.entries()].map(([name]) => name)),
     queried: () => [],
     onSettled: () => undefined,
     onFollowing: () => {
-      if (asked.length > 3) over.abort();
+      if (requested.length > 3) over.abort();
     },
     onWaiting: () => undefined,
     signal: over.signal,
   });
   await watcher.run().catch(() => undefined);
-  expect(new Set(asked)).toEqual(new Set([200n]));
+  expect(new Set(requested)).toEqual(new Set([200n]));
   expect(cleared.at(-1)).toEqual(["users"]);
 });
 

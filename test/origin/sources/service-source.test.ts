@@ -6,14 +6,14 @@ import { ServiceSource } from "../../../src/origin/sources/service-source.js";
 import { eventually } from "../../eventually.js";
 
 let server: Server;
-let answer: RequestListener;
+let handler: RequestListener;
 let requestCount = 0;
 let source: ServiceSource;
 
 beforeAll(async () => {
   server = createServer((request, response) => {
     requestCount++;
-    answer(request, response);
+    handler(request, response);
   });
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
 });
@@ -30,7 +30,7 @@ beforeEach(() => {
 const urlOf = (one: Server) => `http://127.0.0.1:${(one.address() as AddressInfo).port}`;
 const load = (signal = new AbortController().signal) => source.load("a", signal);
 const respondWith = (status: number, headers: Record<string, string>, body = "body") => {
-  answer = (_request, response) => void response.writeHead(status, headers).end(body);
+  handler = (_request, response) => void response.writeHead(status, headers).end(body);
 };
 
 const minute = { "cache-control": "max-age=60" };
@@ -78,7 +78,7 @@ it("honours Retry-After", async () => {
 
 it("keeps honouring Retry-After when an older request completes later", async () => {
   let finish = (): void => undefined;
-  answer = (_request, response) => {
+  handler = (_request, response) => {
     finish = () => void response.writeHead(500).end();
   };
   const older = load();
@@ -92,7 +92,7 @@ it("keeps honouring Retry-After when an older request completes later", async ()
 
 it("revalidates with conditional requests and keeps unchanged values", async () => {
   const seen: unknown[] = [];
-  answer = ({ headers }, response) => {
+  handler = ({ headers }, response) => {
     seen.push([headers["if-none-match"], headers["if-modified-since"]]);
     if (headers["if-none-match"] === '"1"') response.writeHead(304, { etag: '"1"' }).end();
     else response.writeHead(200, { ...minute, age: "50", etag: '"1"' }).end("body");
@@ -112,7 +112,7 @@ it("revalidates with conditional requests and keeps unchanged values", async () 
 
 it("requests only the key's own resource", async () => {
   const paths: unknown[] = [];
-  answer = ({ url }, response) => void response.end(String(paths.push(url)));
+  handler = ({ url }, response) => void response.end(String(paths.push(url)));
   for (const key of [".", "..", "a/../b", "..\\b"]) {
     await expect(source.load(key, new AbortController().signal)).rejects.toThrow(
       "cannot be used in a URL path",
@@ -139,7 +139,7 @@ it("follows no redirect, so that its headers do not leak", async () => {
 
 it("stops reading an endless response at the item size limit", async () => {
   let sent = 0;
-  answer = (_request, response) => {
+  handler = (_request, response) => {
     const writeMore = () => {
       if (response.destroyed) return;
       sent += 65_536;
@@ -154,7 +154,7 @@ it("stops reading an endless response at the item size limit", async () => {
 
 it("reports why a request failed", async () => {
   const control = new AbortController();
-  answer = () => control.abort();
+  handler = () => control.abort();
   await expect(load(control.signal)).rejects.toThrow("did not respond in time");
   const closed = createServer();
   await new Promise<void>((resolve) => closed.listen(0, "127.0.0.1", resolve));

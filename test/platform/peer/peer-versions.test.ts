@@ -6,13 +6,13 @@ import { factsOf, Handshake } from "../../../src/platform/peer/peer-hello.js";
 
 const n1 = nodeId("n1");
 const n2 = nodeId("n2");
-const speaking = (oldest: number, newest: number) => ({
+const supporting = (oldest: number, newest: number) => ({
   versions: { oldest, newest },
   holdsVersion: false,
 });
 
 function greeter(self: NodeId, oldest: number, newest: number, version = oldest): Handshake {
-  const made = new Handshake(self, speaking(oldest, newest));
+  const made = new Handshake(self, supporting(oldest, newest));
   made.version = version;
   return made;
 }

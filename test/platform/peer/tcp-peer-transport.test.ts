@@ -85,7 +85,7 @@ it.each(["n1", "n2", "both"])(
   },
 );
 
-it("talks both ways where only one side can dial, but does not count the other as reached", async () => {
+it("delivers both ways if only one side can dial, without marking the other reachable", async () => {
   const a = await startNode(n1);
   const b = await startNode(n2);
   a.transport.setAddress(n2, "127.0.0.1:1");
@@ -285,7 +285,7 @@ it.each(carriers)(
   },
 );
 
-it("drops what is sent to an unknown or unreachable node, and says so", async () => {
+it("drops and reports messages to an unknown or unreachable node", async () => {
   const a = await startNode(n1);
   expect(a.transport.send(n2, "control", raft("x"))).toBe(false);
   a.transport.setAddress(n2, "127.0.0.1:1");
@@ -295,7 +295,7 @@ it("drops what is sent to an unknown or unreachable node, and says so", async ()
   });
 });
 
-it("finds a peer again that restarts on the same address, whichever release it runs then", async () => {
+it("reconnects to a peer that restarts on the same address with any release", async () => {
   const used: unknown[] = [];
   const debug: Logger["debug"] = (_text, fields) => void used.push(fields?.["carrier"]);
   const a = await startNode(n1, 0, { logger: { ...silent, debug } });
@@ -313,7 +313,7 @@ it("finds a peer again that restarts on the same address, whichever release it r
   }
 });
 
-it("connects at once to a peer that came back and connects here", async () => {
+it("redials immediately when a restarted peer connects", async () => {
   // Force the maximum backoff, so that no retry happens by chance.
   const random = vi.spyOn(Math, "random").mockReturnValue(0.999);
   try {
@@ -452,7 +452,7 @@ it("learns from a new cluster's node that its own cluster was replaced", async (
   expect(next.transport.successor()).toBeUndefined();
 });
 
-it("does not talk to another node that answers on the address", async () => {
+it("rejects a different node at the peer's address", async () => {
   const a = await startNode(n1);
   const other = await startNode(nodeId("n3"));
   a.transport.setAddress(n2, `127.0.0.1:${other.port}`);

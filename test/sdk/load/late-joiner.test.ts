@@ -22,19 +22,19 @@ import { ResultFrame } from "../../../src/wire/reply-frames.js";
 it("does not give a caller a value read before an earlier invalidation", async () => {
   const store = new FakeStore(["default"]);
   /** Delays responses in transit. */
-  let way: Promise<void> = Promise.resolve();
+  let transit: Promise<void> = Promise.resolve();
   const submit = (attempt: Attempt): void => {
     const request = new FrameWriter();
     attempt.operation.write(request, { tag: 0, deadlineMs: 1, epoch: 0, ackedUpTo: 0 });
     const [sent] = cache.v1.SessionRequest.decode(request.written).operations;
     if (sent === undefined) throw new Error("nothing was sent");
     // The node responds immediately, but the response arrives later.
-    const answer = cache.v1.SessionResult.encode(store.execute(sent)).finish();
-    void way.then(() => {
+    const response = cache.v1.SessionResult.encode(store.execute(sent)).finish();
+    void transit.then(() => {
       if (attempt.owner.over) return;
       const [reader, result] = [new FrameReader(), new ResultFrame()];
-      reader.open(Buffer.from(answer));
-      result.read(reader, answer.length);
+      reader.open(Buffer.from(response));
+      result.read(reader, response.length);
       attempt.owner.answered(attempt, attempt.operation.read(reader, result, "n1"));
     });
   };
@@ -66,13 +66,13 @@ it("does not give a caller a value read before an earlier invalidation", async (
   await items.set("k", "old", { ttl: 10, graceMs: 60_000 });
   store.now += 10;
   let arrive: () => void = () => undefined;
-  way = new Promise((resolve) => {
+  transit = new Promise((resolve) => {
     arrive = resolve;
   });
   const before = items.getOrLoad("k", () => "new");
   await delay(5);
-  way = Promise.resolve();
-  // The row changes; its key is invalidated permanently, and that is acknowledged.
+  transit = Promise.resolve();
+  // The row changes, and a hard invalidation of its key is acknowledged.
   await items.invalidateKeys(["k"]);
   const after = items.getOrLoad("k", () => "new");
   await delay(5);

@@ -43,7 +43,7 @@ describe("a loader that requests its own key gets an error", () => {
   it.each(Object.entries(calls))("%s", async (_, call) => {
     const { cache, items } = fake();
     await expect(call(items, cache)).rejects.toMatchObject(waitsForItself);
-    // No lease is left behind.
+    // The load lease was released.
     expect(await items.getOrLoad("k", () => "next")).toBe("next");
   });
 

@@ -3,8 +3,8 @@ import { expect, it } from "vitest";
 import { type Key, slotOfKey } from "../../../src/sdk/item-fields.js";
 import { hashOf, SharedByKey } from "../../../src/sdk/load/shared-by-key.js";
 
-const patient = { softMs: 0, hardMs: 1000, strict: false };
-const request = (key: Key, settings = patient) => ({
+const defaults = { softMs: 0, hardMs: 1000, strict: false };
+const request = (key: Key, settings = defaults) => ({
   key,
   hash: hashOf(key, slotOfKey(key)),
   settings,
@@ -14,9 +14,10 @@ it("returns a key's entry to callers with the same wait options until it is dele
   const table = new SharedByKey<number>();
   const keys = Array.from({ length: 1000 }, (_, at) => `{all in one slot}${at}`);
   for (const [at, key] of keys.entries()) table.add(request(key), at);
-  const strict = { ...patient, strict: true };
+  const strict = { ...defaults, strict: true };
   table.add(request("{all in one slot}7", strict), -7);
-  for (const [at, key] of keys.entries()) expect(table.find(request(key, { ...patient }))).toBe(at);
+  for (const [at, key] of keys.entries())
+    expect(table.find(request(key, { ...defaults }))).toBe(at);
   expect(table.find(request("{all in one slot}7", strict))).toBe(-7);
   expect(table.find(request("{all in one slot}8", strict))).toBeUndefined();
   for (let at = 0; at < 1000; at += 2) table.delete(request(keys[at] ?? ""), at);

@@ -117,7 +117,7 @@ function setUp(refused: number, clusterVersion: number) {
 }
 
 it.each([3, 4, 5])(
-  "asks each node once, and retries failed shards (version %i)",
+  "calls each node once, and retries failed shards (version %i)",
   async (version) => {
     const { fanOut, sent, alone, pass } = setUp(4, version);
     const received: number[] = [];
