@@ -37,14 +37,14 @@ export function addBench(program: Command, register: RegisterVerb): void {
       const client = await context.connected();
       await client.admin.namespace(context.namespace);
       const load = new SteadyLoad();
-      await measured(context, load, options);
+      await runBench(context, load, options);
       return finish(context, load);
     },
     { namespace: true },
   );
 }
 
-async function measured(context: Context, load: SteadyLoad, flags: Flags): Promise<void> {
+async function runBench(context: Context, load: SteadyLoad, flags: Flags): Promise<void> {
   const plan = { ...flags, items: await context.items() };
   await context.withProgress(`writing ${flags.keys} keys`, load.fill(plan));
   using progress = context.progress({ what: "bench", total: Math.ceil(flags.seconds * 10) });

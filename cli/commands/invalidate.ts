@@ -41,8 +41,8 @@ export function addInvalidate(program: Command, register: RegisterVerb): void {
       const { tag = [], all = false, soft = false, wait } = call.options;
       const kinds = [call.args.length > 0, tag.length > 0, all].filter(Boolean).length;
       if (kinds !== 1) throw new UsageError("specify exactly one of: keys, --tag, --all");
-      const everywhere = call.options.allNamespaces ?? false;
-      if (everywhere) checkEverywhere(context, tag);
+      const allNamespaces = call.options.allNamespaces ?? false;
+      if (allNamespaces) checkAllNamespaces(context, tag);
       const keys = await keysOf(context, call.args, call.options);
       const client = await context.connected();
       const items = client.namespace(context.namespace);
@@ -50,10 +50,10 @@ export function addInvalidate(program: Command, register: RegisterVerb): void {
       const requested = all
         ? items.invalidateAll(options)
         : tag.length > 0
-          ? (everywhere ? client : items).invalidateTags(tag, options)
+          ? (allNamespaces ? client : items).invalidateTags(tag, options)
           : items.invalidateKeys(keys, options);
       const receipt = await context.change("invalidating", requested);
-      const namespace = everywhere ? null : context.namespace;
+      const namespace = allNamespaces ? null : context.namespace;
       const record = { ...receiptRecord(receipt), namespace };
       return context.emit(record, () => receiptText(context, receipt, namespace));
     },
@@ -72,7 +72,7 @@ export function addInvalidate(program: Command, register: RegisterVerb): void {
   });
 }
 
-function checkEverywhere(context: Context, tags: readonly string[]): void {
+function checkAllNamespaces(context: Context, tags: readonly string[]): void {
   if (tags.length === 0) throw new UsageError("--all-namespaces requires --tag");
   if (context.options.namespace === undefined) return;
   throw new UsageError("--namespace cannot be combined with --all-namespaces");

@@ -107,8 +107,8 @@ async function awaitRegistration(context: Context, name: string): Promise<NodeVi
   for (;;) {
     try {
       const node = await nodeNamed(context, name);
-      const isHeard = node.state !== "FENCED";
-      if (node.pid !== null && isHeard) return node;
+      const isResponsive = node.state !== "FENCED";
+      if (node.pid !== null && isResponsive) return node;
       if (performance.now() > deadline) throw new CacheError("CONFLICT", unavailableReason(node));
     } catch (error) {
       if (!(error instanceof NotFoundError) || performance.now() > deadline) throw error;

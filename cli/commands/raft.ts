@@ -46,7 +46,9 @@ type Target = { readonly node: string; readonly address: string };
  */
 async function viewsOf(context: Context): Promise<readonly (RaftView | Unresponsive)[]> {
   const endpoints = context.client.endpoints;
-  const pending = Promise.all(endpoints.map((address) => ask(context, { node: address, address })));
+  const pending = Promise.all(
+    endpoints.map((address) => queryNode(context, { node: address, address })),
+  );
   const status = await context.client.admin.status().catch(() => undefined);
   const first = await pending;
   if (status === undefined) return first;
@@ -57,7 +59,9 @@ async function viewsOf(context: Context): Promise<readonly (RaftView | Unrespons
     members.map(({ id, address }) => {
       const own = first.find((view) => isView(view) && view.node === id);
       const silent = first.find((view) => !isView(view) && view.address === address);
-      return own ?? (silent && { ...silent, node: id }) ?? ask(context, { node: id, address });
+      return (
+        own ?? (silent && { ...silent, node: id }) ?? queryNode(context, { node: id, address })
+      );
     }),
   );
 }
@@ -78,7 +82,7 @@ function problemOf(views: readonly (RaftView | Unresponsive)[]): string | undefi
     : `No leader: ${who}, but a quorum requires ${needed}.`;
 }
 
-async function ask(context: Context, target: Target): Promise<RaftView | Unresponsive> {
+async function queryNode(context: Context, target: Target): Promise<RaftView | Unresponsive> {
   const timeoutMs = Math.min(requestMs, context.options.timeout ?? requestMs);
   try {
     return await context.client.admin.raftStatus(target.address, { timeoutMs });

@@ -35,10 +35,10 @@ function addHome(region: Command, register: RegisterVerb): void {
       if (present === null || present === wanted) {
         throw new UsageError(`--lost requires a region other than the current home (${present})`);
       }
-      const there = regions.find(({ name }) => name === present)?.answering ?? [];
-      if (there.length > 0 && !dryRun) {
-        const still = there.length === 1 ? "still responds" : "still respond";
-        const text = `Region ${present} is not lost: ${there.join(", ")} ${still}`;
+      const responding = regions.find(({ name }) => name === present)?.answering ?? [];
+      if (responding.length > 0 && !dryRun) {
+        const still = responding.length === 1 ? "still responds" : "still respond";
+        const text = `Region ${present} is not lost: ${responding.join(", ")} ${still}`;
         await context.confirm(`${text}. Discard the data that exists only in ${present}?`);
       }
       settings["lost_region"] = present;

@@ -43,14 +43,14 @@ export function addReplay(program: Command, register: RegisterVerb): void {
       if (options.create) await prepare(context, options);
       else await client.admin.namespace(context.namespace);
       const run = new Replay();
-      await replayed(context, run, trace, options);
+      await runReplay(context, run, trace, options);
       return finish(context, run);
     },
     { namespace: true },
   );
 }
 
-async function replayed(
+async function runReplay(
   context: Context,
   run: Replay,
   trace: TraceReader,

@@ -26,11 +26,13 @@ export function addVoterChanges(raft: Command, register: RegisterVerb): void {
     }
     return awaitChange(context, `${name} has caught up`, (view) => hasCaughtUp(view, name));
   });
-  const promote = forced(raft.command("promote").description("promote a learner to voter"));
+  const promote = withForceOption(
+    raft.command("promote").description("promote a learner to voter"),
+  );
   register<Force>(promote.argument("<node>", "node ID"), async (context, call) => {
     return change(context, { add: [argument(call, 0)], remove: [], ...call.options });
   });
-  const remove = forced(raft.command("remove").description("demote a voter to learner"));
+  const remove = withForceOption(raft.command("remove").description("demote a voter to learner"));
   register<Force>(remove.argument("<node>", "node ID"), async (context, call) => {
     const name = argument(call, 0);
     const { view } = await leaderView(context);
@@ -42,7 +44,9 @@ export function addVoterChanges(raft: Command, register: RegisterVerb): void {
     }
     return change(context, { add: [], remove: [name], ...call.options });
   });
-  const replace = forced(raft.command("replace").description("replace a voter with another node"));
+  const replace = withForceOption(
+    raft.command("replace").description("replace a voter with another node"),
+  );
   replace.argument("<node>", "voter to demote").requiredOption("--with <node>", "node to promote");
   register<Force & { with: string }>(replace, async (context, call) => {
     const { with: successor, force } = call.options;
@@ -59,7 +63,7 @@ export function addVoterChanges(raft: Command, register: RegisterVerb): void {
   });
 }
 
-function forced(command: Command): Command {
+function withForceOption(command: Command): Command {
   return command.option("--force", "proceed even if the reachable voters would not form a quorum");
 }
 

@@ -42,10 +42,10 @@ export class Replay {
         if (key === undefined) return;
         const request = () => this.#request(Buffer.from(key, "latin1"), value, plan);
         const before = this.#inFlight.get(key);
-        const mine = before === undefined ? request() : before.then(request);
-        this.#inFlight.set(key, mine);
-        await mine;
-        if (this.#inFlight.get(key) === mine) this.#inFlight.delete(key);
+        const current = before === undefined ? request() : before.then(request);
+        this.#inFlight.set(key, current);
+        await current;
+        if (this.#inFlight.get(key) === current) this.#inFlight.delete(key);
       }
     };
     try {

@@ -59,13 +59,13 @@ export class TraceReader implements AsyncDisposable {
   }
 
   async #read(): Promise<void> {
-    const piece = await this.#text.next();
-    if (piece === undefined) {
+    const chunk = await this.#text.next();
+    if (chunk === undefined) {
       this.#lines = [this.#rest];
       this.#rest = "";
       this.#ended = true;
     } else {
-      this.#lines = (this.#rest + piece).split(lineEnd);
+      this.#lines = (this.#rest + chunk).split(lineEnd);
       this.#rest = this.#lines.pop() ?? "";
       if (this.#rest.length > lineBytesMax) {
         throw new UsageError("a trace line is longer than 64 KiB; expected one key per line");

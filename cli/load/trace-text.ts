@@ -35,21 +35,21 @@ const byteOrderMarks = [
 export class TraceText {
   readonly #path: string;
   readonly #fileBytes: number;
-  readonly #pieces: AsyncGenerator<string>;
+  readonly #chunks: AsyncGenerator<string>;
   #readBytes = 0;
   #first: IteratorResult<string> | undefined;
 
   private constructor(path: string, fileBytes: number) {
     this.#path = path;
     this.#fileBytes = fileBytes;
-    this.#pieces = this.#decoded();
+    this.#chunks = this.#decoded();
   }
 
   /** Opens a file, or standard input as `-`. @throws {UsageError} when it cannot be a trace */
   static async open(path: string): Promise<TraceText> {
     try {
       const text = new TraceText(path, path === "-" ? 0 : (await stat(path)).size);
-      text.#first = await text.#pieces.next();
+      text.#first = await text.#chunks.next();
       return text;
     } catch (error) {
       throw error instanceof UsageError ? error : new UsageError(reasonOf(error));
@@ -67,13 +67,13 @@ export class TraceText {
    * @throws {UsageError} when the file is truncated, damaged or not text
    */
   async next(): Promise<string | undefined> {
-    const piece = this.#first ?? (await this.#pieces.next());
+    const chunk = this.#first ?? (await this.#chunks.next());
     this.#first = undefined;
-    return piece.done === true ? undefined : piece.value;
+    return chunk.done === true ? undefined : chunk.value;
   }
 
   async close(): Promise<void> {
-    await this.#pieces.return(undefined);
+    await this.#chunks.return(undefined);
   }
 
   async *#decoded(): AsyncGenerator<string> {

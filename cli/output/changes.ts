@@ -1,5 +1,5 @@
-// Formats configuration changes for `diff`, `apply` and `--dry-run`: + creates, ~ updates and
-// - deletes.
+// Formats configuration changes for `diff`, `apply` and `--dry-run`. Lines begin with + for a
+// creation, ~ for an update and - for a deletion.
 
 import type { PolicyChange } from "../../src/model/policy.js";
 import type { Colours } from "./colour.js";

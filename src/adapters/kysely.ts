@@ -116,30 +116,30 @@ class CachedDriver implements Driver, Savepoints {
   }
 
   async beginTransaction(connection: Connection, ...more: unknown[]): Promise<void> {
-    await this.#driver.beginTransaction(await begun(connection), ...more);
+    await this.#driver.beginTransaction(await beginOn(connection), ...more);
   }
 
   async commitTransaction(connection: Connection, ...more: unknown[]): Promise<void> {
-    const real = await begun(connection);
+    const real = await beginOn(connection);
     const commit = () => this.#driver.commitTransaction(real, ...more);
     await (connection as CachedConnection).statements.commit(commit);
   }
 
   async rollbackTransaction(connection: Connection, ...more: unknown[]): Promise<void> {
-    await this.#driver.rollbackTransaction(await begun(connection), ...more);
+    await this.#driver.rollbackTransaction(await beginOn(connection), ...more);
     (connection as CachedConnection).statements.rolledBack();
   }
 
   async savepoint(connection: Connection, ...more: unknown[]): Promise<void> {
-    await this.#driver.savepoint?.(await begun(connection), ...more);
+    await this.#driver.savepoint?.(await beginOn(connection), ...more);
   }
 
   async rollbackToSavepoint(connection: Connection, ...more: unknown[]): Promise<void> {
-    await this.#driver.rollbackToSavepoint?.(await begun(connection), ...more);
+    await this.#driver.rollbackToSavepoint?.(await beginOn(connection), ...more);
   }
 
   async releaseSavepoint(connection: Connection, ...more: unknown[]): Promise<void> {
-    await this.#driver.releaseSavepoint?.(await begun(connection), ...more);
+    await this.#driver.releaseSavepoint?.(await beginOn(connection), ...more);
   }
 
   destroy(...more: unknown[]): Promise<void> {
@@ -160,6 +160,6 @@ class CachedDriver implements Driver, Savepoints {
 }
 
 /** Returns the underlying connection for a transaction, whose reads bypass the cache. */
-function begun(connection: Connection): Promise<Connection> {
+function beginOn(connection: Connection): Promise<Connection> {
   return (connection as CachedConnection).begin();
 }

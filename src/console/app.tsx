@@ -61,7 +61,7 @@ function currentPage(): Page {
 function App() {
   const [, redraw] = useReducer((count: number) => count + 1, 0);
   const [page, setPage] = useState(currentPage);
-  const [question, setQuestion] = useState<ConfirmPrompt>();
+  const [prompt, setQuestion] = useState<ConfirmPrompt>();
   const [policy, setPolicy] = useState<NamespaceView>();
   useEffect(() => {
     let isDue = false;
@@ -108,10 +108,10 @@ function App() {
         {state.kind === "sign-in" ? (
           <SignIn why={link.hasToken ? state.why : ""} onToken={(token) => link.signIn(token)} />
         ) : (
-          <Content page={page} ask={setQuestion} onPolicy={setPolicy} />
+          <Content page={page} onConfirm={setQuestion} onPolicy={setPolicy} />
         )}
       </main>
-      {question && <Confirm {...{ question, act }} onClose={() => setQuestion(undefined)} />}
+      {prompt && <Confirm {...{ prompt, act }} onClose={() => setQuestion(undefined)} />}
       {policy && welcome && (
         <PolicyForm
           {...{ namespace: policy, settings: welcome.settings, act }}
@@ -124,11 +124,11 @@ function App() {
 
 function Content({
   page,
-  ask,
+  onConfirm,
   onPolicy,
 }: {
   readonly page: Page;
-  readonly ask: (question: ConfirmPrompt) => void;
+  readonly onConfirm: (prompt: ConfirmPrompt) => void;
   readonly onPolicy: (namespace: NamespaceView) => void;
 }) {
   const { welcome, cluster, shards = [], namespaces = [], operations = [] } = views;
@@ -143,14 +143,14 @@ function Content({
       {!seesAll && <Scope names={namespaces.map(({ name }) => name)} />}
       {page === "cluster" && (
         <ClusterPage
-          {...{ nodes: cluster.nodes, shards, operations, events, mayOperate, ask }}
+          {...{ nodes: cluster.nodes, shards, operations, events, mayOperate, onConfirm }}
           traffic={traffic.of("")}
           capacity={namespaces.reduce((sum, { maxBytes }) => sum + maxBytes, 0)}
         />
       )}
       {page === "traffic" && <TrafficPage {...{ namespaces, traffic, onPolicy }} />}
-      {page === "memory" && <MemoryPage {...{ query, ask, mayOperate }} />}
-      {page === "keys" && <KeysPage {...{ namespaces, shards, query, ask }} />}
+      {page === "memory" && <MemoryPage {...{ query, onConfirm, mayOperate }} />}
+      {page === "keys" && <KeysPage {...{ namespaces, shards, query, onConfirm }} />}
       {page === "clients" && <ClientsPage query={query} />}
       {page === "activity" && <ActivityPage {...{ operations, events, losses }} />}
       {page === "hot-keys" && <HotKeysPage hotKeys={hotKeys} />}

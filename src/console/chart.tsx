@@ -11,16 +11,16 @@ export type ChartProps = {
   readonly title: string;
   readonly values: Values;
   /** A second line, drawn thinner. */
-  readonly beside?: { readonly name: string; readonly values: Values };
+  readonly secondary?: { readonly name: string; readonly values: Values };
   readonly text: (value: number | null) => string;
   /** The maximum of the y axis. Default: the largest value. */
   readonly max?: number;
   readonly stepMs: number;
 };
 
-export function Chart({ title, values, beside, text, max, stepMs }: ChartProps) {
+export function Chart({ title, values, secondary, text, max, stepMs }: ChartProps) {
   const [hovered, setPointed] = useState<number>();
-  const present = [...values, ...(beside?.values ?? [])].filter((one) => one !== null);
+  const present = [...values, ...(secondary?.values ?? [])].filter((one) => one !== null);
   const top = Math.max(max ?? 0, ...present) * 1.08 || 1;
   const at = hovered === undefined ? undefined : Math.min(hovered, values.length - 1);
   const last = latestAt(values);
@@ -49,7 +49,7 @@ export function Chart({ title, values, beside, text, max, stepMs }: ChartProps) 
         onPointerLeave={() => setPointed(undefined)}
       >
         <path class="area" d={pathOf(values, x, top, true)} />
-        {beside && <path class="beside" d={pathOf(beside.values, x, top, false)} />}
+        {secondary && <path class="beside" d={pathOf(secondary.values, x, top, false)} />}
         <path class="line" d={pathOf(values, x, top, false)} />
         <path class="point" d={pointsOf(values, x, top)} />
         {at !== undefined && <line class="pointer" x1={x(at)} x2={x(at)} y1={0} y2={height} />}
@@ -58,7 +58,7 @@ export function Chart({ title, values, beside, text, max, stepMs }: ChartProps) 
         <span>
           {spanText(values, stepMs) === "hour" ? "an hour" : spanText(values, stepMs)} ago
         </span>
-        {beside && <span class="thin">thin line: {beside.name}</span>}
+        {secondary && <span class="thin">thin line: {secondary.name}</span>}
         <span>{text(maximum)} max</span>
       </div>
     </figure>
@@ -95,8 +95,8 @@ function pathOf(
 function pointsOf(values: Values, x: (index: number) => number, top: number): string {
   return values
     .map((value, at) => {
-      const isAlone = (values[at - 1] ?? null) === null && (values[at + 1] ?? null) === null;
-      if (value === null || !isAlone) return "";
+      const isIsolated = (values[at - 1] ?? null) === null && (values[at + 1] ?? null) === null;
+      if (value === null || !isIsolated) return "";
       return `M${x(at).toFixed(1)} ${(height - (value / top) * height).toFixed(1)}h0`;
     })
     .join("");

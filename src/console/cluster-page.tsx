@@ -20,11 +20,11 @@ type ClusterPageProps = {
   readonly operations: readonly OperationView[];
   readonly events: readonly EventView[] | null;
   readonly mayOperate: boolean;
-  readonly ask: (question: ConfirmPrompt) => void;
+  readonly onConfirm: (prompt: ConfirmPrompt) => void;
 };
 
 export function ClusterPage(props: ClusterPageProps) {
-  const { nodes, shards, traffic, operations, events, mayOperate, ask } = props;
+  const { nodes, shards, traffic, operations, events, mayOperate, onConfirm } = props;
   const [chosen, setChosen] = useState<Choice>();
   const [hovered, setPointed] = useState<number>();
   const [shard, setShard] = useState(0);
@@ -65,7 +65,7 @@ export function ClusterPage(props: ClusterPageProps) {
             <p class="legend">Outer ring: primaries. Inner rings: backups.</p>
             <ShardDetail
               {...{ shards, shard, silent, onShard: setShard }}
-              onFailOver={mayOperate ? (one) => ask(failOver(one)) : undefined}
+              onFailOver={mayOperate ? (one) => onConfirm(failOver(one)) : undefined}
             />
           </section>
           {isLarge && update}
@@ -75,7 +75,7 @@ export function ClusterPage(props: ClusterPageProps) {
             <h2 id="nodes">Nodes</h2>
             <Nodes
               {...{ nodes, shards, colourOf, chosen, onChoose: setChosen }}
-              onDrain={mayOperate ? (one) => ask(drain(one)) : undefined}
+              onDrain={mayOperate ? (one) => onConfirm(drain(one)) : undefined}
             />
           </section>
           {!isLarge && update}
@@ -98,7 +98,7 @@ function Totals({ capacity, traffic }: Pick<ClusterPageProps, "capacity" | "traf
       <Chart
         title="p99 latency"
         values={p99}
-        beside={{ name: "p50", values: p50 }}
+        secondary={{ name: "p50", values: p50 }}
         text={latencyText}
         {...{ stepMs }}
       />
@@ -119,7 +119,7 @@ function failOver({ id, primary, copies }: ShardView): ConfirmPrompt {
     title: `Fail over shard ${id}?`,
     text: `${to} replaces ${primary ?? "the missing node"} as primary. Requests pause briefly; no data is lost.`,
     verb: "Fail over",
-    wish: { kind: "fail-over", shard: id, to },
+    action: { kind: "fail-over", shard: id, to },
   };
 }
 
@@ -130,9 +130,9 @@ function drain({ id, state }: NodeView): ConfirmPrompt {
       title: `Reactivate ${id}?`,
       text,
       verb: "Reactivate",
-      wish: { kind: "undrain", node: id },
+      action: { kind: "undrain", node: id },
     };
   }
   const text = `All its replicas move to other nodes without downtime. ${id} can then be stopped. You can reactivate it at any time.`;
-  return { title: `Drain ${id}?`, text, verb: "Drain", wish: { kind: "drain", node: id } };
+  return { title: `Drain ${id}?`, text, verb: "Drain", action: { kind: "drain", node: id } };
 }

@@ -12,7 +12,7 @@ export type ConfirmPrompt = {
   readonly title: string;
   readonly text: string;
   readonly verb: string;
-  readonly wish: ActionRequest;
+  readonly action: ActionRequest;
   /** Called after the action has succeeded. */
   readonly onDone?: () => void;
 };
@@ -85,17 +85,17 @@ function useAction(act: Act) {
 }
 
 export function Confirm({
-  question: { title, text, verb, wish, onDone },
+  prompt: { title, text, verb, action, onDone },
   act,
   onClose,
 }: {
-  readonly question: ConfirmPrompt;
+  readonly prompt: ConfirmPrompt;
   readonly act: Act;
   readonly onClose: () => void;
 }) {
   const { isBusy, error, run } = useAction(act);
   const submit = async (): Promise<void> => {
-    if (!(await run(wish))) return;
+    if (!(await run(action))) return;
     onClose();
     onDone?.();
   };

@@ -19,7 +19,7 @@ type ItemDetailProps = {
   readonly entry: KeyView;
   readonly shards: readonly ShardView[];
   readonly query: Query;
-  readonly ask: (question: ConfirmPrompt) => void;
+  readonly onConfirm: (prompt: ConfirmPrompt) => void;
   readonly onRemoved: () => void;
 };
 
@@ -108,14 +108,14 @@ function Actions({
   namespace: { name, config },
   entry,
   tags,
-  ask,
+  onConfirm,
   onRemoved,
 }: ItemDetailProps & { readonly tags: readonly string[] }) {
   const confirm = (kind: ItemAction["kind"], text: string, tag?: string): void => {
     const verb = kind === "delete-key" ? "Delete" : "Invalidate";
     const title = `${verb} ${tag === undefined ? entry.text : `tag ${tag}`}?`;
-    const wish = { kind, namespace: name, target: tag ?? entry.id };
-    ask({ title, text, verb, wish, onDone: onRemoved });
+    const action = { kind, namespace: name, target: tag ?? entry.id };
+    onConfirm({ title, text, verb, action, onDone: onRemoved });
   };
   const removal = `The item is removed from ${name}`;
   const origin = config["write_policy"] === "cache" ? "" : " AND DELETED FROM THE ORIGIN DATABASE";

@@ -11,7 +11,7 @@ type KeysPageProps = {
   readonly namespaces: readonly NamespaceView[];
   readonly shards: readonly ShardView[];
   readonly query: Query;
-  readonly ask: (question: ConfirmPrompt) => void;
+  readonly onConfirm: (prompt: ConfirmPrompt) => void;
 };
 
 /** The page to fetch, and the keys of the pages before it. */
@@ -107,14 +107,14 @@ function Browser(props: Omit<KeysPageProps, "namespaces"> & { readonly namespace
 function useKeys(query: Query, namespace: string, search: Search): KeysView | string | undefined {
   const [result, setResult] = useState<KeysView | string>();
   useEffect(() => {
-    let isWanted = true;
+    let isActive = true;
     setResult(undefined);
     const params = { namespace, prefix: search.prefix, cursor: String(search.cursor) };
     void query<KeysView>("keys", params).then((page) => {
-      if (isWanted) setResult(typeof page === "string" ? page : merged(search.keys, page));
+      if (isActive) setResult(typeof page === "string" ? page : merged(search.keys, page));
     });
     return () => {
-      isWanted = false;
+      isActive = false;
     };
   }, [query, namespace, search]);
   return result;

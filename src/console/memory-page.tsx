@@ -14,11 +14,11 @@ const namespacesMax = 12;
 
 export function MemoryPage({
   query,
-  ask,
+  onConfirm,
   mayOperate,
 }: {
   readonly query: Query;
-  readonly ask: (question: ConfirmPrompt) => void;
+  readonly onConfirm: (prompt: ConfirmPrompt) => void;
   readonly mayOperate: boolean;
 }) {
   const [chosen, setChosen] = useState<string>();
@@ -46,7 +46,7 @@ export function MemoryPage({
           </p>
         )}
         {all.advice.map((advice) => (
-          <Advice key={advice.from} {...{ advice, ask, mayOperate }} />
+          <Advice key={advice.from} {...{ advice, onConfirm, mayOperate }} />
         ))}
         {listed.length > namespacesMax && (
           <input
@@ -104,23 +104,26 @@ function Waiting({ why }: { readonly why: MemoryView | string | undefined }) {
 
 function Advice({
   advice: { from, to, bytes, savedPart },
-  ask,
+  onConfirm,
   mayOperate,
 }: {
   readonly advice: MemoryView["advice"][number];
-  readonly ask: (question: ConfirmPrompt) => void;
+  readonly onConfirm: (prompt: ConfirmPrompt) => void;
   readonly mayOperate: boolean;
 }) {
   const title = `Move ${bytesText(bytes)} from ${from} to ${to}`;
   const text = `${from} evicts items to fit its new limit, and ${to} grows as items are loaded.`;
-  const wish = { kind: "move-memory", from, to, bytes } as const;
+  const action = { kind: "move-memory", from, to, bytes } as const;
   return (
     <p class="advice">
       <span>
         <strong>{title}:</strong> {shareText(savedPart)} fewer misses across both.
       </span>
       {mayOperate && (
-        <button type="button" onClick={() => ask({ title: `${title}?`, text, verb: "Move", wish })}>
+        <button
+          type="button"
+          onClick={() => onConfirm({ title: `${title}?`, text, verb: "Move", action })}
+        >
           Move…
         </button>
       )}

@@ -10,17 +10,17 @@ export function usePolled<View>(load: () => Promise<View>, intervalMs: number): 
   const [view, setView] = useState<View>();
   useEffect(() => {
     setView(undefined);
-    let isWanted = true;
+    let isActive = true;
     let timer: ReturnType<typeof setTimeout> | undefined;
     const poll = async (): Promise<void> => {
       const latest = await load();
-      if (!isWanted) return;
+      if (!isActive) return;
       setView(latest);
       timer = setTimeout(poll, intervalMs);
     };
     void poll();
     return () => {
-      isWanted = false;
+      isActive = false;
       clearTimeout(timer);
     };
   }, [load, intervalMs]);

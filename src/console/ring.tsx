@@ -35,11 +35,11 @@ type RingProps = {
 export function Ring({ shards, colourOf, chosen, shard, onShard }: RingProps) {
   const idle = shards.filter(({ serves }) => !serves).length;
   const hovered = shard === undefined ? undefined : shards[shard];
-  const led = chosen && shards.filter(({ primary }) => isOf(chosen, primary));
+  const primaries = chosen && shards.filter(({ primary }) => isOf(chosen, primary));
   const [large, small] = hovered
     ? [`Shard ${hovered.id}`, `on ${hovered.primary ?? "no node"}`]
-    : led
-      ? [`${led.length}`, `primaries on ${chosen?.name}`]
+    : primaries
+      ? [`${primaries.length}`, `primaries on ${chosen?.name}`]
       : [`${shards.length}`, idle === 0 ? "shards, all serving" : `shards, ${idle} unavailable`];
   return (
     <svg class="ring" viewBox="0 0 400 400" role="img" aria-label={`${large} ${small}`}>
@@ -47,7 +47,7 @@ export function Ring({ shards, colourOf, chosen, shard, onShard }: RingProps) {
       <text x={centre} y={centre + 4} class={hovered ? "large named" : "large"}>
         {large}
       </text>
-      <text x={centre} y={centre + 28} class={idle > 0 && !hovered && !led ? "bad" : ""}>
+      <text x={centre} y={centre + 28} class={idle > 0 && !hovered && !primaries ? "bad" : ""}>
         {small}
       </text>
     </svg>

@@ -10,15 +10,15 @@ export function shardText(
 ): string {
   const answering = (nodes: readonly string[]) => nodes.filter((node) => !silent.has(node));
   const [there, coming] = [answering(copies), answering(joining)];
-  const away = [...copies, ...joining].filter((node) => silent.has(node));
+  const unresponsive = [...copies, ...joining].filter((node) => silent.has(node));
   const served = serves ? `is served by ${primary}` : `is waiting for its primary ${primary}`;
   const parts = [primary === null ? "has no primary" : served];
   if (there.length > 0) {
     parts.push(`, with ${plural(there.length, "backup")} on ${there.join(", ")}`);
   }
   if (coming.length > 0) parts.push(`; ${coming.join(", ")} ${areOrIs(coming)} catching up`);
-  if (away.length > 0) {
-    parts.push(`; ${away.join(", ")} ${areOrIs(away)} unreachable`);
+  if (unresponsive.length > 0) {
+    parts.push(`; ${unresponsive.join(", ")} ${areOrIs(unresponsive)} unreachable`);
   }
   return parts.join("");
 }

@@ -87,7 +87,7 @@ function NamespaceCard({
         <Chart
           title="p99 latency"
           values={p99}
-          beside={{ name: "p50", values: p50 }}
+          secondary={{ name: "p50", values: p50 }}
           text={latencyText}
           {...{ stepMs }}
         />

@@ -124,7 +124,7 @@ export class DataExport {
     const own = join(this.#directory, "journal");
     const files = new JournalDirectory(this.#directory, 0, existsSync(own) ? own : this.#directory);
     const catalog = new Catalog(files, undefined);
-    await finished(catalog.load());
+    await runTask(catalog.load());
     const storeId = this.#metadata?.storeId;
     const segments = catalog
       .newestFirst()
@@ -146,7 +146,7 @@ export class DataExport {
     scanner: Scanner,
     files: JournalDirectory,
   ): Promise<void> {
-    const verdict = await finished(scanner.evaluate(file, part.slots));
+    const verdict = await runTask(scanner.evaluate(file, part.slots));
     if (scanner.damage !== undefined) this.#damaged(scanner.damage);
     const scan = scanner.scans.get(file);
     if (scan?.position === undefined) return;
@@ -158,7 +158,7 @@ export class DataExport {
     const scans = part.isSalvaged ? new Map([[file, { ...scan, baseEndAt: 0 }]]) : scanner.scans;
     const parts = { engine: this.#engine, files, timers: nodeTimers, isFull: () => false };
     const replay = new Replay({ ...parts, scratch: { opened: 0 } }, scans);
-    const store = await finished(replay.storeOf({ file, bytes: scan.bytes, slots: part.slots }));
+    const store = await runTask(replay.storeOf({ file, bytes: scan.bytes, slots: part.slots }));
     await this.#add({ store, ...part, ...scan.position });
   }
 
@@ -193,6 +193,6 @@ export class DataExport {
   }
 }
 
-function finished<T>(task: Task<T>): Promise<T> {
+function runTask<T>(task: Task<T>): Promise<T> {
   return new Promise((resolve, reject) => settleTask(task, resolve, reject));
 }

@@ -178,11 +178,11 @@ export class RdbExport implements Disposable {
     const { value = emptyBytes, bytes = 0 } = view.get(key) ?? {};
     const items = (): Items => new Items(view, image.wall, this.#itemOptions);
     const kind = kindOf(value);
-    const elementsAtOnce = bytes > oneViewBytesMax ? largeBatchElements : Number.POSITIVE_INFINITY;
+    const batchSize = bytes > oneViewBytesMax ? largeBatchElements : Number.POSITIVE_INFINITY;
     const writer: ValueWriter =
       kind === "string"
         ? { type: 0, write: () => output.string(value) }
-        : valueWriterOf(kind, { key, items, elementsAtOnce }, this.options.dialect);
+        : valueWriterOf(kind, { key, items, batchSize }, this.options.dialect);
     this.#hasFieldExpiry ||= writer.isDialect === true;
     const tags = image.store.tagsOf({ namespace: namespace.id, key });
     if (tags.length > 0) writeField(output, ownFields.tags, tags);

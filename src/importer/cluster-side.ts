@@ -20,7 +20,7 @@ export function clusterOf(cache: CacheClient): Cluster {
 }
 
 /** See ImportChunk. */
-type Opening = {
+type StreamHeader = {
   readonly namespace: string;
   readonly term: number;
   readonly configVersion: number;
@@ -30,7 +30,7 @@ type Opening = {
 const openMsMax = 7000;
 
 /** Connects to any responsive node, and fails over to another if it goes down. */
-export function clusterSide(cluster: Cluster, opening: Opening): RedisServer {
+export function clusterSide(cluster: Cluster, opening: StreamHeader): RedisServer {
   const server = new RedisServer("the cluster", async (_address, version) => {
     const addresses = liveNodes(cluster);
     let failure: unknown = new Unreachable("no node of the cluster is reachable", false);
@@ -55,7 +55,7 @@ export function clusterSide(cluster: Cluster, opening: Opening): RedisServer {
  * importers' streams, and has finished all earlier writes.
  * @throws {Unreachable} naming a node that has not confirmed
  */
-export async function settleNodes(cluster: Cluster, opening: Opening): Promise<void> {
+export async function settleNodes(cluster: Cluster, opening: StreamHeader): Promise<void> {
   const settle = async (address: string) => (await open(cluster, address, opening)).close();
   await Promise.all(liveNodes(cluster).map(settle));
 }
@@ -78,7 +78,7 @@ function liveNodes({ cache }: Cluster): string[] {
   return nodes.flatMap(({ state, address }) => (/^(?:GONE|FENCED)$/.test(state) ? [] : address));
 }
 
-function open({ dial }: Cluster, address: string, opening: Opening): Promise<Connection> {
+function open({ dial }: Cluster, address: string, opening: StreamHeader): Promise<Connection> {
   const client = dial(address);
   const { path, requestSerialize, responseDeserialize } = originServiceDefinition.import;
   const call = client.makeBidiStreamRequest(path, requestSerialize, responseDeserialize);

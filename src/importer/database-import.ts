@@ -12,9 +12,9 @@ import { isEqual } from "./comparison.js";
 import { bytesOf, messageOf, shownKey } from "./connection.js";
 import { Copier } from "./copier.js";
 import { EventForwarder } from "./event-forwarder.js";
-import { sourceClientsOf } from "./old-clients.js";
 import type { RedisServer, Sides } from "./redis-server.js";
 import { Relay } from "./relay.js";
+import { sourceClientsOf } from "./source-clients.js";
 import { clusterTarget, forceHint, sourceTarget, Verification } from "./verification.js";
 
 export type DatabaseImportParts = {
@@ -64,7 +64,7 @@ export class DatabaseImport {
   constructor(parts: DatabaseImportParts, namespace: NamespaceView) {
     this.#parts = parts;
     this.#namespace = namespace;
-    this.#own = clusterSide(parts.cluster, this.#opening());
+    this.#own = clusterSide(parts.cluster, this.#streamHeader());
     this.#copier = this.#copierFor(namespace.config.import);
     this.#events = new EventForwarder(this.#sides("following"), parts.database);
     this.relay = new Relay({
@@ -90,7 +90,7 @@ export class DatabaseImport {
     this.#openRelay();
     this.#facts.switchedAt = (await board.record(this.#namespace.name))?.switchedAt ?? null;
     // A node that does not respond now must do so before the next phase change.
-    await settleNodes(cluster, this.#opening()).catch(() => undefined);
+    await settleNodes(cluster, this.#streamHeader()).catch(() => undefined);
     await this.#copier.listen();
     this.#copier.start(false);
   }
@@ -191,7 +191,7 @@ export class DatabaseImport {
     };
     const verification = await rejectOnError(async () => {
       const prepared = await this.#prepare(isForced, wanted);
-      await settleNodes(this.#parts.cluster, this.#opening());
+      await settleNodes(this.#parts.cluster, this.#streamHeader());
       wanted();
       return prepared;
     });
@@ -287,7 +287,7 @@ export class DatabaseImport {
     await this.relay.hold();
     await this.#enter("returning");
     try {
-      await withHoldTimeout(settleNodes(this.#parts.cluster, this.#opening()));
+      await withHoldTimeout(settleNodes(this.#parts.cluster, this.#streamHeader()));
       await withHoldTimeout(this.#copyLastChanges(verification)).catch((error: unknown) => {
         if (verification !== undefined) throw error;
       });
@@ -318,7 +318,7 @@ export class DatabaseImport {
     this.relay.open(this.#isSwitched() ? { kind: "switched", configVersion } : "old");
   }
 
-  #opening() {
+  #streamHeader() {
     const { name: namespace, configVersion } = this.#namespace;
     return { namespace, configVersion, term: this.#parts.term };
   }

@@ -7,8 +7,8 @@ import type { ExportedNamespace } from "../redis/rdb/rdb-layout.js";
 import type { NamespaceView } from "../sdk/admin/admin-view.js";
 import type { CacheClient } from "../sdk/cache-client.js";
 import { messageOf } from "./connection.js";
-import { type SourceAddress, sourceDial } from "./old-address.js";
 import { RedisServer } from "./redis-server.js";
+import { type SourceAddress, sourceDial } from "./source-address.js";
 
 export type DatabaseChoice = {
   /** Defaults to the URL's database, or to all databases if the URL has none. */

@@ -3,7 +3,7 @@
 
 import type { CacheClient } from "../sdk/cache-client.js";
 import type { ImportOptions } from "./importer.js";
-import { sourceAddressOf } from "./old-address.js";
+import { sourceAddressOf } from "./source-address.js";
 import { SourceCatalog } from "./source-catalog.js";
 
 export async function durabilityWarning(

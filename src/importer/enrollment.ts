@@ -15,8 +15,8 @@ import {
   namespacesOf,
   openSource,
 } from "./databases.js";
-import type { SourceAddress } from "./old-address.js";
 import type { RedisServer } from "./redis-server.js";
+import type { SourceAddress } from "./source-address.js";
 import { SourceCatalog } from "./source-catalog.js";
 
 export type EnrolledDatabase = {

@@ -21,7 +21,7 @@ import {
   isInProgress,
   requireSource,
 } from "./enrollment.js";
-import { type OldServerOptions, sourceAddressOf } from "./old-address.js";
+import { type OldServerOptions, sourceAddressOf } from "./source-address.js";
 
 export type ImportOptions = OldServerOptions & DatabaseChoice;
 
@@ -64,7 +64,7 @@ export class Importer implements AsyncDisposable {
     this.#board = new Board(parts.cache);
     this.#enrollment = enrollment;
     setMaxListeners(0, this.#end.signal);
-    const describe = () => this.#described();
+    const describe = () => this.#describe();
     this.#links = new NodeLinks({ ...parts, describe, perform: (task) => this.#perform(task) });
     this.ended = this.#run();
   }
@@ -145,16 +145,16 @@ export class Importer implements AsyncDisposable {
 
   #statusOf({ namespace, source, term, answer, trouble }: Assignment): ImportStatus {
     const progress = term?.work.progress() ?? noProgress;
-    const whose = { namespace, source, importer: this.#name };
+    const identity = { namespace, source, importer: this.#name };
     return {
-      ...whose,
+      ...identity,
       ...progress,
       answer,
       trouble: trouble ?? this.#enrollment.problem ?? progress.trouble,
     };
   }
 
-  #described(): cache.v1.OriginWorker.$Properties {
+  #describe(): cache.v1.OriginWorker.$Properties {
     const statuses = this.statuses();
     const sum = (of: "relayed" | "compared" | "different") =>
       statuses.reduce((total, status) => total + status[of], 0);

@@ -4,6 +4,6 @@ export type { ImportStatus } from "./board.js";
 export { clusterOf } from "./cluster-side.js";
 export { durabilityWarning } from "./durability.js";
 export { Importer, type ImportOptions } from "./importer.js";
-export { sourceAddressOf } from "./old-address.js";
 export { changeImportPhase, finishImport, type ImportView, importsOf } from "./operations.js";
 export { type DatabaseReport, importFile, importServer } from "./single-import.js";
+export { sourceAddressOf } from "./source-address.js";

@@ -116,7 +116,7 @@ async function callIfAvailable(
   }
 }
 
-async function* scanned(server: RedisServer, key: Uint8Array, name: string) {
+async function* scanElements(server: RedisServer, key: Uint8Array, name: string) {
   let cursor = "0";
   do {
     const [next, args] = listOf(await server.call(key, name, key, cursor, "COUNT", pageSize));
@@ -130,7 +130,7 @@ function pairsOf<T>(args: readonly T[]): (readonly [T, T])[] {
 }
 
 async function* readHash(server: RedisServer, key: Uint8Array): AsyncIterable<Part> {
-  for await (const args of scanned(server, key, "HSCAN")) {
+  for await (const args of scanElements(server, key, "HSCAN")) {
     const pairs = pairsOf(args);
     const requestedAt = Date.now();
     const names = pairs.map(([name]) => name);
@@ -150,7 +150,7 @@ async function fieldTtls(server: RedisServer, key: Uint8Array, names: readonly U
 }
 
 async function* readSet(server: RedisServer, key: Uint8Array): AsyncIterable<Part> {
-  for await (const members of scanned(server, key, "SSCAN")) {
+  for await (const members of scanElements(server, key, "SSCAN")) {
     yield* inParts(
       "SADD",
       members.map((member) => [member]),
@@ -159,7 +159,7 @@ async function* readSet(server: RedisServer, key: Uint8Array): AsyncIterable<Par
 }
 
 async function* readSortedSet(server: RedisServer, key: Uint8Array): AsyncIterable<Part> {
-  for await (const args of scanned(server, key, "ZSCAN")) {
+  for await (const args of scanElements(server, key, "ZSCAN")) {
     yield* inParts(
       "ZADD",
       pairsOf(args).map(([member, score]) => [score, member]),
@@ -185,9 +185,9 @@ async function* readList(
 }
 
 /** The rows of a command that takes a range of ids and a count. Each begins with its id. */
-async function* byId(ask: (from: string) => Promise<ParsedReply>) {
+async function* byId(query: (from: string) => Promise<ParsedReply>) {
   for (let from = "-"; ; ) {
-    const rows = listOf(await ask(from)).map(listOf);
+    const rows = listOf(await query(from)).map(listOf);
     yield* rows;
     if (rows.length < pageSize) return;
     const [time = 0n, number = 0n] = textOf(rows.at(-1)?.[0]).split("-").map(BigInt);
@@ -200,16 +200,16 @@ function fieldsOf(reply: ParsedReply): ReadonlyMap<string, ParsedReply> {
 }
 
 async function* readStream(server: RedisServer, key: Uint8Array): AsyncIterable<Part> {
-  const ask = (...command: Command) => server.call(key, ...command);
+  const query = (...command: Command) => server.call(key, ...command);
   const groups: ConsumerGroup[] = [];
-  for (const row of listOf(await ask("XINFO", "GROUPS", key))) {
+  for (const row of listOf(await query("XINFO", "GROUPS", key))) {
     groups.push(await readGroup(server, key, fieldsOf(row)));
   }
   const stream = new StreamContent(groups);
-  const entries = byId((from) => ask("XRANGE", key, from, "+", "COUNT", pageSize));
+  const entries = byId((from) => query("XRANGE", key, from, "+", "COUNT", pageSize));
   for await (const [id, fields] of entries)
     yield* stream.entry(textOf(id), listOf(fields).map(bytesOf));
-  const info = fieldsOf(await ask("XINFO", "STREAM", key));
+  const info = fieldsOf(await query("XINFO", "STREAM", key));
   const [added, deletedId] = [info.get("entries-added"), bytesOf(info.get("max-deleted-entry-id"))];
   const counts = typeof added === "number" ? { added, deletedId } : undefined;
   yield* stream.end({ lastId: bytesOf(info.get("last-generated-id")), counts });

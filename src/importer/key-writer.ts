@@ -88,7 +88,7 @@ class TempCollection {
   #commands: Command[] = [];
   #args = 0;
   #bytes = 0;
-  #isBegun = false;
+  #isStarted = false;
 
   constructor(server: RedisServer, key: Uint8Array, mode: WriteMode) {
     this.#server = server;
@@ -112,7 +112,7 @@ class TempCollection {
     if (name === undefined) return "empty";
     const ending: Command[] = [];
     if (leftMs !== undefined) ending.push(["PEXPIRE", name, Math.max(1, leftMs)]);
-    else if (this.#isBegun) ending.push(["PERSIST", name]);
+    else if (this.#isStarted) ending.push(["PERSIST", name]);
     if (this.#mode === "replace") ending.push(["RENAME", name, this.#key]);
     if (this.#mode === "if-absent") ending.push(["RENAMENX", name, this.#key], ["UNLINK", name]);
     const replies = await this.#send(ending);
@@ -122,15 +122,15 @@ class TempCollection {
   /** Removes what was written, if the server can be reached. */
   async discard(): Promise<void> {
     const name = this.#name;
-    if (name === undefined || !this.#isBegun) return;
+    if (name === undefined || !this.#isStarted) return;
     await this.#server.call(name, "UNLINK", name).catch(() => undefined);
   }
 
   async #send(ending: readonly Command[]): Promise<readonly ParsedReply[]> {
     const name = this.#name ?? this.#key;
-    const isFirst = !this.#isBegun;
+    const isFirst = !this.#isStarted;
     const commands = [[isFirst ? "UNLINK" : "EXISTS", name], ...this.#commands, ...ending];
-    this.#isBegun = true;
+    this.#isStarted = true;
     this.#commands = [];
     this.#args = 0;
     this.#bytes = 0;

@@ -128,9 +128,9 @@ function* keysIn(
 }
 
 function unknownType(input: RdbInput, type: number, format: string): DamagedFile {
-  const whose = type < 0x80 ? `key ${shownKey(input.string())} has ` : "";
+  const subject = type < 0x80 ? `key ${shownKey(input.string())} has ` : "";
   const what = `unknown type ${type} in ${format}`;
-  return new DamagedFile(`${whose}${what}. If the file is not corrupt, ${alternative}`);
+  return new DamagedFile(`${subject}${what}. If the file is not corrupt, ${alternative}`);
 }
 
 /** Returns the next key's tags if the field contains them. */

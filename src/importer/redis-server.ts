@@ -106,8 +106,8 @@ export class RedisServer {
 
   /** The replies of all primaries. @throws {ServerError} @throws {Unreachable} */
   callAll(...command: Command): Promise<ParsedReply[]> {
-    const ask = async (address: string) => (await this.#connection(address, 2)).call(...command);
-    return Promise.all(this.primaries.map(ask));
+    const query = async (address: string) => (await this.#connection(address, 2)).call(...command);
+    return Promise.all(this.primaries.map(query));
   }
 
   /** Returns the key count, which may include expired keys. */
@@ -183,12 +183,12 @@ export async function sendAll(
   commands: readonly Command[],
   { isAtomic, isAsking = false }: { readonly isAtomic: boolean; readonly isAsking?: boolean },
 ): Promise<readonly Uint8Array[] | undefined> {
-  const asked = (command: Command): Promise<Uint8Array> => {
+  const sendOne = (command: Command): Promise<Uint8Array> => {
     if (isAsking) connection.send(["ASKING"]).catch(() => undefined);
     return connection.send(command);
   };
-  if (!isAtomic) return Promise.all(commands.map(asked));
-  const begun = asked(["MULTI"]);
+  if (!isAtomic) return Promise.all(commands.map(sendOne));
+  const begun = sendOne(["MULTI"]);
   const rest = [...commands, ["EXEC"]].map((command) => connection.send(command));
   const replies = await Promise.all([begun, ...rest]);
   const refusal = replies.find((reply) => errorIn(reply) !== undefined);

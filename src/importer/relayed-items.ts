@@ -160,7 +160,7 @@ export class RelayedItems {
     if (this.#loads.get(name)?.stamp !== lease) return { ...reply, status: "SUPERSEDED" };
     if (loaded.kind === "value" && isCaughtUp) {
       const { value } = loaded;
-      const storing = this.#write(key, [["SET", key, value, ...this.#lifeOf(ttl), "NX"]]);
+      const storing = this.#write(key, [["SET", key, value, ...this.#ttlMsOf(ttl), "NX"]]);
       const [stored] = await storing;
       if (stored === null) return { ...reply, status: "SUPERSEDED" };
       return { ...reply, status: "STORED", version: versionOf(value) };
@@ -185,7 +185,7 @@ export class RelayedItems {
       stamp < this.#firstStamp || stamp > this.#stamp || (this.#changedAt[crc16(key)] ?? 0) > stamp;
     if (loadStamp !== undefined && (!(await this.#isCaughtUp()) || isLate(loadStamp)))
       return refused;
-    const set = ["SET", key, value, ...this.#lifeOf(request.ttl)];
+    const set = ["SET", key, value, ...this.#ttlMsOf(request.ttl)];
     if (condition.kind === "none") {
       await this.#write(key, [set]);
       return stored;
@@ -215,7 +215,7 @@ export class RelayedItems {
 
   async #increment({ key, delta, initial, ttl }: data.IncrementRequest): Promise<data.DataReply> {
     const [, value, left] = await this.#write(key, [
-      ["SET", key, initial, ...this.#lifeOf(ttl), "NX"],
+      ["SET", key, initial, ...this.#ttlMsOf(ttl), "NX"],
       ["INCRBY", key, delta],
       ["PTTL", key],
     ]);
@@ -258,7 +258,7 @@ export class RelayedItems {
     return ttl === "default" ? this.#parts.ttls().ttlDefaultMs || undefined : ttl;
   }
 
-  #lifeOf(ttl: data.TtlChoice): Command {
+  #ttlMsOf(ttl: data.TtlChoice): Command {
     const ms = this.#ttlOf(ttl);
     return ms === undefined ? [] : ["PX", ms];
   }

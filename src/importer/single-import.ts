@@ -17,9 +17,9 @@ import { type DatabaseChoice, evictionsOf, namespacesOf, openSource } from "./da
 import type { ImportOptions } from "./importer.js";
 import { readKey } from "./key-reader.js";
 import { isTransient, writeKey } from "./key-writer.js";
-import { sourceAddressOf } from "./old-address.js";
 import { RdbFile, type RdbOptions } from "./rdb-file.js";
 import type { RedisServer } from "./redis-server.js";
+import { sourceAddressOf } from "./source-address.js";
 import { SourceCatalog } from "./source-catalog.js";
 
 /** The import results for one database. */

@@ -3,7 +3,7 @@
 import { CacheError } from "../model/cache-error.js";
 import { errorIn, parseReply } from "../resp/reply-parser.js";
 import { type Connection, contentOf, listOf, messageOf, textOf } from "./connection.js";
-import { type SourceAddress, sourceDial } from "./old-address.js";
+import { type SourceAddress, sourceDial } from "./source-address.js";
 
 /** Redis has this many databases by default, and the cluster creates this many on demand. */
 const defaultCount = 16;

@@ -32,9 +32,9 @@ export async function positionsFor(
   const replicas = urls.map((url) => new Database(pg, url, 1));
   return {
     replicas: replicas.length,
-    position: () => explained("the primary database", (signal) => wal.end(signal)),
+    position: () => withErrorContext("the primary database", (signal) => wal.end(signal)),
     replayed: (at) =>
-      explained(`database replica ${at + 1}`, async (signal) => {
+      withErrorContext(`database replica ${at + 1}`, async (signal) => {
         const replayed = (await replicas[at]?.replayed(signal)) ?? maxPosition;
         wal.flushBeyond(replayed);
         return replayed;
@@ -92,7 +92,7 @@ function delayed(delayMs: number): DatabasePositions {
   };
 }
 
-async function explained<T>(
+async function withErrorContext<T>(
   subject: string,
   read: (signal: AbortSignal) => Promise<T>,
 ): Promise<T> {

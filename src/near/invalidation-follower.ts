@@ -64,14 +64,14 @@ export class InvalidationFollower<View extends FollowedShard> {
     const moved = new Map<string, NearShard[]>();
     for (const view of router.map.shards) {
       if (follows?.(view) === false) {
-        this.#leave(view);
+        this.#unsubscribe(view);
         continue;
       }
       const address = router.primaryAddress(view);
       if (address === undefined || this.#isBackingOff(address)) continue;
       const shard = this.#parts.consumer.shard(view.id, view.slots);
       if (this.#streams.get(address)?.stream.follows(shard)) continue;
-      for (const { stream } of this.#streams.values()) stream.leave(shard);
+      for (const { stream } of this.#streams.values()) stream.unsubscribe(shard);
       const shards = moved.get(address);
       if (shards === undefined) moved.set(address, [shard]);
       else shards.push(shard);
@@ -80,10 +80,10 @@ export class InvalidationFollower<View extends FollowedShard> {
     if (follows !== undefined) this.#closeIdle();
   }
 
-  #leave({ id, slots }: View): void {
+  #unsubscribe({ id, slots }: View): void {
     if (this.#streams.size === 0) return;
     const shard = this.#parts.consumer.shard(id, slots);
-    for (const { stream } of this.#streams.values()) stream.leave(shard);
+    for (const { stream } of this.#streams.values()) stream.unsubscribe(shard);
   }
 
   #closeIdle(): void {

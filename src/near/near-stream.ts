@@ -102,7 +102,7 @@ export class NearStream {
   }
 
   /** Unsubscribes from a shard. Its later events from this node are ignored. */
-  leave(shard: NearShard): void {
+  unsubscribe(shard: NearShard): void {
     this.#followed.delete(shard.id);
     this.#interrupt(shard);
   }
@@ -130,7 +130,7 @@ export class NearStream {
       if (followed === undefined || followed.request > this.#arrived) continue;
       const { shard } = followed;
       if (update.ended) {
-        this.leave(shard);
+        this.unsubscribe(shard);
         ended.push(shard);
         continue;
       }

@@ -38,7 +38,7 @@ export type NearRead = {
   readonly sequence: number;
 };
 
-const nowhere = new NearShard(shardId(0));
+const noShard = new NearShard(shardId(0));
 /** Names with these characters are not cached: different bytes could decode to the same text. */
 const ambiguous = /[\p{Surrogate}\uFFFD]/u;
 
@@ -46,7 +46,7 @@ export class NearTable {
   readonly #bytesMax: number;
   readonly #namespaces = new Map<string, NearNamespace>();
   readonly #shards = new Map<ShardId, NearShard>();
-  readonly #bySlot: NearShard[] = new Array(slotCount).fill(nowhere);
+  readonly #bySlot: NearShard[] = new Array(slotCount).fill(noShard);
   /** The sequence of the last change in each slot. */
   readonly #changed = new Float64Array(slotCount);
   /** A logical clock, advanced by each batch of events. */
@@ -83,8 +83,8 @@ export class NearTable {
   shard(id: ShardId, slots: SlotRange): NearShard {
     let shard = this.#shards.get(id);
     if (shard === undefined) {
-      const parent = this.#bySlot[slots.lo] ?? nowhere;
-      shard = parent === nowhere ? new NearShard(id) : parent.fork(id);
+      const parent = this.#bySlot[slots.lo] ?? noShard;
+      shard = parent === noShard ? new NearShard(id) : parent.fork(id);
       this.#shards.set(id, shard);
     }
     return shard;
@@ -94,7 +94,7 @@ export class NearTable {
   find(namespace: NearNamespace, key: string, codec: unknown, now: number): NearItem | undefined {
     const item = namespace.items.get(key);
     if (item === undefined || item.codec !== codec) return undefined;
-    const shard = this.#bySlot[item.slot] ?? nowhere;
+    const shard = this.#bySlot[item.slot] ?? noShard;
     // The item stays: it is valid again if the shard's stream continues without a gap.
     if (now >= shard.freshUntil) return undefined;
     if (
@@ -110,7 +110,7 @@ export class NearTable {
 
   /** Call this before a read is sent. Returns undefined if its result cannot be cached. */
   beginRead(namespace: NearNamespace, key: string, slot: Slot): NearRead | undefined {
-    const { sequence } = this.#bySlot[slot] ?? nowhere;
+    const { sequence } = this.#bySlot[slot] ?? noShard;
     if (sequence === 0 || ambiguous.test(key)) return undefined;
     return { namespace, key, slot, moment: this.#logicalTime, sequence };
   }
@@ -123,7 +123,7 @@ export class NearTable {
     if (changed > read.sequence && changed > fields.version) return;
     // ⚑ near-item-dates-from-read
     const item = new NearItem(read, fields, moment);
-    if (moment < this.#lastWideEvent && !this.#revalidate(item, this.#bySlot[slot] ?? nowhere))
+    if (moment < this.#lastWideEvent && !this.#revalidate(item, this.#bySlot[slot] ?? noShard))
       return;
     const present = namespace.items.get(key);
     if (present !== undefined) {

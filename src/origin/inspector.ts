@@ -26,7 +26,7 @@ const boundMs = 5000;
 const loadMsMax = 5000;
 const pollMs = 100;
 const readConcurrency = 8;
-const keysShown = 20;
+const reportedKeysMax = 20;
 
 type Parts = { readonly cache: CacheClient; readonly source: Source; readonly signal: AbortSignal };
 
@@ -51,7 +51,7 @@ export async function inspect(
   };
   await Promise.all(Array.from({ length: readConcurrency }, work));
   const wrong = wrongKeys.length;
-  return { sampled: keys.length, compared, wrong, wrongKeys: wrongKeys.slice(0, keysShown) };
+  return { sampled: keys.length, compared, wrong, wrongKeys: wrongKeys.slice(0, reportedKeysMax) };
 }
 
 async function loaded({ source, signal }: Parts, key: Uint8Array): Promise<SourceItem | undefined> {
@@ -151,10 +151,12 @@ function isSameNumber(cached: string, column: string): boolean {
 function isSameTime(one: string, other: string): boolean {
   const [a, b] = [time.exec(one), time.exec(other)];
   if (a === null || b === null) return false;
-  const apartMs = Math.abs(msOf(one, a[1]) - msOf(other, b[1]));
+  const differenceMs = Math.abs(msOf(one, a[1]) - msOf(other, b[1]));
   // A date, or a time without a zone, is interpreted in the application's time zone.
   const hasZones = a[1] !== undefined && b[1] !== undefined;
-  return apartMs === 0 || (!hasZones && apartMs <= zonesMs && apartMs % quarterMs === 0);
+  return (
+    differenceMs === 0 || (!hasZones && differenceMs <= zonesMs && differenceMs % quarterMs === 0)
+  );
 }
 
 /** Unix time in milliseconds; without a zone, as if it were UTC. */

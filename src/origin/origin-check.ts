@@ -60,25 +60,25 @@ export async function checkOrigin(
   }
   const written = isReadOnly ? undefined : await writtenNamespaces(settings);
   findings.push(...(await rowFindings(parts, settings, written?.all)));
-  if (written?.isBehind) findings.push(...(await fenceFindings(parts)));
-  const notice = written?.trouble && untried(settings, written.trouble);
+  if (written?.hasWriteBehind) findings.push(...(await fenceFindings(parts)));
+  const notice = written?.trouble && skippedCheckText(settings, written.trouble);
   if (notice) onRemark?.(notice);
   return findings;
 }
 
 /** Tables to which the cache may write, although it has not confirmed this. */
-function untried({ tables }: OriginSettings, failure: string): string | undefined {
-  const ones = tables.filter(({ mappings }) => {
+function skippedCheckText({ tables }: OriginSettings, failure: string): string | undefined {
+  const matching = tables.filter(({ mappings }) => {
     return mappings.some(({ key, follows }) => key !== undefined && follows);
   });
-  if (ones.length === 0) return undefined;
-  const problem = `cannot tell whether the cache writes to ${ones.map(tableInSql).join(", ")}`;
+  if (matching.length === 0) return undefined;
+  const problem = `cannot tell whether the cache writes to ${matching.map(tableInSql).join(", ")}`;
   return `${problem}, so writes were not tested: ${failure}`;
 }
 
 type Written = {
   readonly all: ReadonlySet<string>;
-  readonly isBehind: boolean;
+  readonly hasWriteBehind: boolean;
   /** Why the cache did not respond. */
   readonly trouble?: string;
 };
@@ -92,15 +92,15 @@ async function writtenNamespaces(settings: OriginSettings): Promise<Written> {
     cache = await connect({ ...settings.client, timeoutMs: cacheMsMax });
     const listed = await cache.admin.namespaces({ timeoutMs: cacheMsMax });
     const written = listed.filter(({ config }) => config.writePolicy !== "cache");
-    const isBehind = written.some(
+    const hasWriteBehind = written.some(
       ({ name, config }) =>
         config.writePolicy === "write_behind" &&
         mappings.some(({ namespace }) => namespace === name),
     );
-    return { all: new Set(written.map(({ name }) => name)), isBehind };
+    return { all: new Set(written.map(({ name }) => name)), hasWriteBehind };
   } catch (error) {
     const trouble = databaseProblem(error).replaceAll(/\s+/g, " ");
-    return { all: new Set(unfollowed), isBehind: unfollowed.length > 0, trouble };
+    return { all: new Set(unfollowed), hasWriteBehind: unfollowed.length > 0, trouble };
   } finally {
     await cache?.close();
   }

@@ -144,7 +144,7 @@ export class OriginWorker implements AsyncDisposable {
     this.#links = new NodeLinks({
       cache: parts.cache,
       dial: parts.dial,
-      describe: () => this.#described(),
+      describe: () => this.#describe(),
       perform: (task) => this.#tasks.perform(task),
     });
     // Every pending operation of the worker listens to this signal.
@@ -231,7 +231,7 @@ export class OriginWorker implements AsyncDisposable {
     return this.close();
   }
 
-  #described() {
+  #describe() {
     const { trouble, imports: _imports, ...status } = this.status();
     // Without a worker that follows the log, or is about to, a write's outcome could be lost to the
     // cache. A starting worker invalidates what was committed before.

@@ -27,7 +27,7 @@ export async function exposition(
   isShown: (labels: MetricLabels) => boolean,
 ): Promise<Buffer> {
   const slices = new Slices();
-  const pieces: Buffer[] = [];
+  const chunks: Buffer[] = [];
   let text = "";
   for (const { name, help, kind, rows } of families) {
     const escaped = help.replace(/\\/g, "\\\\").replace(/\n/g, "\\n");
@@ -38,13 +38,13 @@ export async function exposition(
       head = "";
       // Encoding all of it at once would take as long as several slices.
       if (text.length > chunkLength) {
-        pieces.push(Buffer.from(text));
+        chunks.push(Buffer.from(text));
         text = "";
       }
       if (slices.isOver) await slices.pause();
     }
   }
-  return Buffer.concat([...pieces, Buffer.from(text)]);
+  return Buffer.concat([...chunks, Buffer.from(text)]);
 }
 
 function line(name: string, { labels, value }: Row): string {

@@ -75,7 +75,7 @@ export class LogSink {
           at += writeSync(this.#fd, chunk, at);
         } catch (error) {
           if (isFullPipe(error) && performance.now() < end) continue;
-          this.#giveUp(chunk, at, error);
+          this.#dropChunk(chunk, at, error);
           break;
         }
       }
@@ -138,7 +138,7 @@ export class LogSink {
         return;
       }
       if (error === null) this.#recover();
-      else this.#giveUp(chunk, at, error);
+      else this.#dropChunk(chunk, at, error);
       this.#writeNext();
     });
   }
@@ -163,7 +163,7 @@ export class LogSink {
     return Buffer.from(gap + text);
   }
 
-  #giveUp(chunk: Buffer, written: number, error: unknown): void {
+  #dropChunk(chunk: Buffer, written: number, error: unknown): void {
     const rest = chunk.subarray(written);
     if (written > 0) this.#isTorn = chunk[written - 1] !== lineFeed;
     this.#lose(

@@ -177,12 +177,12 @@ export function serveSteps(
       if (message !== undefined) return message.bytes;
     }
   };
-  const ask =
+  const call =
     (kind: Message["kind"]) =>
     (request: Uint8Array): Uint8Array => {
       link.send(request, kind);
       return receive();
     };
-  const run = create(ask("query"));
-  for (;;) link.send(run(receive(), ask("data")), "outcome");
+  const run = create(call("query"));
+  for (;;) link.send(run(receive(), call("data")), "outcome");
 }

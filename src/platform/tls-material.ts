@@ -98,11 +98,11 @@ export class TlsMaterial implements Disposable {
       if (now >= beginsAt && days >= warningDays) this.#daysAtWarning = undefined;
       else if (days !== this.#daysAtWarning) {
         this.#daysAtWarning = days;
-        const whose = isAuthorityFirst ? "the CA" : "the node's";
+        const owner = isAuthorityFirst ? "the CA" : "the node's";
         const state =
           now < beginsAt ? "is not valid yet" : days < 0 ? "has expired" : "expires soon";
         const times = { from: isoOf(beginsAt), until: isoOf(expiresAt) };
-        logger.warn(`${whose} certificate ${state}`, { days, ...times });
+        logger.warn(`${owner} certificate ${state}`, { days, ...times });
       }
     };
     const check = async (): Promise<void> => {

@@ -40,10 +40,10 @@ export function purgeFeed(parts: PurgeFeedParts): InvalidationFeed {
     }
     if (tags.length > 0) purgeTags(tags);
   };
-  const terms = { unawaited: ignored, neverLapses: true, ignoresKeys: true };
+  const traits = { unawaited: ignored, neverLapses: true, ignoresKeys: true };
   return new InvalidationFeed({
     source,
-    initialRequest: { clientId, namespaces: [...namespaces], ...terms },
+    initialRequest: { clientId, namespaces: [...namespaces], ...traits },
     positions,
     apply,
     flushed,

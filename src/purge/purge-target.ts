@@ -86,20 +86,23 @@ const headerLengthMax = 6000;
  * pattern in `x-ban` that is compared with `Surrogate-Key`.
  */
 export function varnish(target: HttpTarget, way: "bans" | "xkey"): PurgeTarget {
-  const ask = (method: string, headers: Readonly<Record<string, string>>, signal: AbortSignal) =>
-    send(target, { method, headers }, signal).then(() => undefined);
+  const request = (
+    method: string,
+    headers: Readonly<Record<string, string>>,
+    signal: AbortSignal,
+  ) => send(target, { method, headers }, signal).then(() => undefined);
   return {
     name: `varnish ${redacted(target.url)}`,
     tagsMax: 50,
     rate: undefined,
     purge: async (keys, signal) => {
       if (keys === undefined) {
-        await ask("BAN", { "x-ban": "." }, signal);
+        await request("BAN", { "x-ban": "." }, signal);
         return;
       }
       for (const some of splitForHeader(keys)) {
-        if (way === "xkey") await ask("PURGE", { "xkey-purge": some.join(" ") }, signal);
-        else await ask("BAN", { "x-ban": patternOf(some) }, signal);
+        if (way === "xkey") await request("PURGE", { "xkey-purge": some.join(" ") }, signal);
+        else await request("BAN", { "x-ban": patternOf(some) }, signal);
       }
     },
   };

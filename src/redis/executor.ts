@@ -20,13 +20,13 @@ import { backgroundScriptMs, ScriptBudget, type ScriptClock } from "./lua/budget
 import { runPipeline } from "./pipeline-step.js";
 import { PrefixedItems } from "./prefixed-items.js";
 import {
-  ElsewhereError,
   type Refusal,
   runScriptAt,
   ScriptFailure,
   type ScriptHost,
   type ScriptMessage,
   unknownInScript,
+  WrongSlotError,
 } from "./step-scripts.js";
 import { LocalCall, PreparedCall, type StepCall, type StepResult } from "./steps.js";
 import { type Args, bytesOf, integerOf, textOf } from "./types/args.js";
@@ -40,7 +40,7 @@ export type Audience = {
 };
 
 /** All external dependencies of steps, so that a simulation can reproduce them. */
-export type StepWorld = {
+export type StepEnvironment = {
   /** `wall` is for absolute times in commands. */
   readonly clock: ScriptClock & { wall(): number };
   readonly random: Random;
@@ -55,12 +55,12 @@ export type StepWorld = {
 };
 
 /** The executor that every node runs, for Redis commands and scripts, locks and rate limits. */
-export function createStepProgram(world: StepWorld): StepProgram {
+export function createStepProgram(environment: StepEnvironment): StepProgram {
   const execute = (call: PreparedCall, view: StepItems): Uint8Array =>
-    call.encodeResult(new Step(world, call, view).execute());
+    call.encodeResult(new Step(environment, call, view).execute());
   return (payload, view) => {
     if (payload instanceof LocalCall && payload.keepsResult) {
-      return payload.keep(new Step(world, payload, view).execute());
+      return payload.keep(new Step(environment, payload, view).execute());
     }
     if (payload instanceof PreparedCall) return execute(payload, view);
     const bytes = payloadBytes(payload);
@@ -86,22 +86,23 @@ class Step implements ScriptHost {
    */
   readonly slice: number | undefined;
   readonly hasShardedMessages: boolean;
-  readonly #world: StepWorld;
+  readonly #environment: StepEnvironment;
   readonly #call: StepCall;
   readonly #view: StepItems;
   readonly #guesses: KeyGuesses | undefined;
 
-  constructor(world: StepWorld, prepared: PreparedCall, view: StepItems) {
+  constructor(environment: StepEnvironment, prepared: PreparedCall, view: StepItems) {
     const call = prepared.step;
     this.hasShardedMessages = prepared.isOrdered;
     const { tag = emptyBytes } = call;
     if (tag.length > 0) view.allowManyKeys();
     view.countLookups(false);
-    this.slice = view.mayDefer && world.thread !== "background" ? world.thread?.slice : undefined;
-    this.#world = world;
+    this.slice =
+      view.mayDefer && environment.thread !== "background" ? environment.thread?.slice : undefined;
+    this.#environment = environment;
     this.#call = call;
     this.#view = tag.length > 0 ? new PrefixedItems(view, tag) : view;
-    this.items = this.#open(world.clock.wall());
+    this.items = this.#open(environment.clock.wall());
     const { work } = call;
     const hasScripts = work.kind === "script" || work.kind === "mixed";
     this.#guesses = hasScripts && this.items.takesHints ? new KeyGuesses() : undefined;
@@ -118,11 +119,11 @@ class Step implements ScriptHost {
   }
 
   get refusal(): Refusal {
-    return this.#world.refusal;
+    return this.#environment.refusal;
   }
 
   get budget(): ScriptBudget {
-    const { clock, thread } = this.#world;
+    const { clock, thread } = this.#environment;
     const longMs = thread === "background" ? backgroundScriptMs : this.#call.longMs;
     this.#budget ??= new ScriptBudget(clock, this.slice === undefined ? longMs : "slice");
     return this.#budget;
@@ -135,7 +136,7 @@ class Step implements ScriptHost {
 
   subscribers(channel: Uint8Array, isSharded: boolean): number {
     const namespace = this.#view.namespace.name;
-    return this.#world.subscribers?.({ namespace, channel, isSharded }) ?? 0;
+    return this.#environment.subscribers?.({ namespace, channel, isSharded }) ?? 0;
   }
 
   execute(): StepResult {
@@ -150,7 +151,7 @@ class Step implements ScriptHost {
       if (!isAborted) replies = repliesOf(this, work);
     } catch (error) {
       if (error instanceof ScriptFailure) return this.#restart();
-      if (!(error instanceof ElsewhereError)) throw error;
+      if (!(error instanceof WrongSlotError)) throw error;
       elsewhere = error.key;
     }
     if (items.isChanged && !this.#needsRoom) this.#view.allowOverLimit();
@@ -196,12 +197,12 @@ class Step implements ScriptHost {
 
   #expect(keys: readonly Uint8Array[]): void {
     const [first] = keys;
-    const isLone = first !== undefined && keys.length === 1;
-    this.items.expect(isLone ? (this.#guesses?.like(first) ?? []) : keys);
+    const isSingleKey = first !== undefined && keys.length === 1;
+    this.items.expect(isSingleKey ? (this.#guesses?.like(first) ?? []) : keys);
   }
 
   #encode(replies: readonly Reply[]): Uint8Array[] {
-    const isLong = this.#world.thread === "background";
+    const isLong = this.#environment.thread === "background";
     try {
       return encodeReplies(
         replies,
@@ -233,11 +234,11 @@ class Step implements ScriptHost {
 
   #open(wall: number): Items {
     const { isKept: isWatched, isAnnounced = false, elementsMax = 100_000 } = this.#call;
-    const isTogether = this.#view instanceof PrefixedItems;
-    const { random } = this.#world;
+    const isOneSlot = this.#view instanceof PrefixedItems;
+    const { random } = this.#environment;
     return new Items(this.#view, wall, {
       isWatched,
-      isTogether,
+      isOneSlot,
       isAnnounced,
       elementsMax,
       random,

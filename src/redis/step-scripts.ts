@@ -69,7 +69,7 @@ type ScriptWork = {
 };
 
 /** A script without declared keys first accessed a key in another slot. */
-export class ElsewhereError extends Error {
+export class WrongSlotError extends Error {
   readonly key: Uint8Array;
 
   constructor(key: Uint8Array) {
@@ -134,7 +134,7 @@ class ScriptCalls {
     this.#at = at;
     this.#step = step;
     this.#work = work;
-    this.#slot = new ScriptSlot(work, step.items.isTogether);
+    this.#slot = new ScriptSlot(work, step.items.isOneSlot);
   }
 
   call(args: Args): Reply {
@@ -162,7 +162,7 @@ class ScriptCalls {
     const borrowed = this.#slot.borrowedFor(command, foreign);
     if (borrowed !== undefined) return borrowed.value ?? null;
     if (this.#slot.isPlaced) return this.#unsupported(crossSlot);
-    throw new ElsewhereError(foreign);
+    throw new WrongSlotError(foreign);
   }
 
   /** Permissions cover whole namespaces, and were checked for EVAL or EVAL_RO. */
@@ -178,7 +178,7 @@ class ScriptCalls {
 
   #list(name: "scan" | "keys", args: Args): Reply {
     const { items } = this.#step;
-    if (!items.isTogether) {
+    if (!items.isOneSlot) {
       const text = `${name.toUpperCase()} in a script needs all keys in one slot`;
       return this.#unsupported(`ERR ${text}: use a namespace with one_slot=true`);
     }

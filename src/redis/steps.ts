@@ -236,8 +236,8 @@ const orderedResult = message(stepResult, { what: "a result", format: orderedFor
 export function decodeResult(payload: Uint8Array, version: RespVersion = 2): StepResult {
   if (payload[0] === codedResultFormat) {
     const replies = encodeReplies([replyOfCode(codedResult.decode(payload))], version);
-    const nothingElse = { seen: [], elsewhere: undefined, messages: [], events: [] };
-    return { isAborted: false, replies, isChanged: true, ...nothingElse };
+    const emptyResult = { seen: [], elsewhere: undefined, messages: [], events: [] };
+    return { isAborted: false, replies, isChanged: true, ...emptyResult };
   }
   if (payload[0] === orderedFormat) return orderedResult.decode(payload);
   return (payload[0] === newestFormat ? announcedResult : result).decode(payload);

@@ -11,9 +11,9 @@ import { ok, type Reply } from "./reply.js";
 export type RespVersion = 2 | 3;
 
 /** Replies are written consecutively into chunks of this size. */
-const pieceBytes = 32 * 1024;
+const chunkBytes = 32 * 1024;
 /** A chunk with less free space than this is not reused. */
-const roomMin = 1024;
+const freeBytesMin = 1024;
 
 const cr = 0x0d;
 const lf = 0x0a;
@@ -56,7 +56,7 @@ export class ReplyWriter {
 
   /** Truncates the output to this length, and returns a short-lived copy of the removed bytes. */
   takeFrom(length: number): Uint8Array {
-    if (length === 0 && this.#bytes.length > pieceBytes) return this.take();
+    if (length === 0 && this.#bytes.length > chunkBytes) return this.take();
     const taken = pooledCopy(this.#bytes, this.#start + length, this.#end);
     this.cut(length);
     return taken;
@@ -75,7 +75,7 @@ export class ReplyWriter {
    */
   offer(to: { writeNow(bytes: Uint8Array, start: number, length: number): number }): void {
     const taken = to.writeNow(this.#bytes, this.#start, this.length);
-    if (taken === this.length && this.#bytes.length === pieceBytes) this.#end = this.#start;
+    if (taken === this.length && this.#bytes.length === chunkBytes) this.#end = this.#start;
     else this.#start += taken;
   }
 
@@ -169,7 +169,7 @@ export class ReplyWriter {
   #rare(
     value: Exclude<Reply, null | number | bigint | string | Uint8Array | readonly Reply[]>,
   ): void {
-    const isThird = this.version === 3;
+    const isResp3 = this.version === 3;
     switch (value.kind) {
       case "encoded":
         this.#raw(value.bytes);
@@ -181,32 +181,32 @@ export class ReplyWriter {
         this.#line(0x2d, oneLine(value.text));
         return;
       case "map":
-        this.#pairs(isThird, value.entries);
+        this.#pairs(isResp3, value.entries);
         return;
       case "rows":
-        if (isThird) this.reply({ kind: "map", entries: value.entries });
+        if (isResp3) this.reply({ kind: "map", entries: value.entries });
         else this.#list(0x2a, value.entries);
         return;
       case "pairs":
-        if (isThird) this.#list(0x2a, value.entries);
+        if (isResp3) this.#list(0x2a, value.entries);
         else this.#pairs(false, value.entries);
         return;
       case "set":
-        this.#list(isThird ? 0x7e : 0x2a, value.items);
+        this.#list(isResp3 ? 0x7e : 0x2a, value.items);
         return;
       case "push":
-        this.#list(isThird ? 0x3e : 0x2a, value.items);
+        this.#list(isResp3 ? 0x3e : 0x2a, value.items);
         return;
       case "double":
-        if (isThird) this.#line(0x2c, doubleText(value.value));
+        if (isResp3) this.#line(0x2c, doubleText(value.value));
         else this.#bulkText(doubleText(value.value));
         return;
       case "boolean":
-        if (isThird) this.#line(0x23, value.value ? "t" : "f");
+        if (isResp3) this.#line(0x23, value.value ? "t" : "f");
         else this.integer(value.value ? 1 : 0);
         return;
       case "text":
-        if (isThird) this.#text(utf8(value.text));
+        if (isResp3) this.#text(utf8(value.text));
         else this.bulk(utf8(value.text));
         return;
       case "no-list":
@@ -254,7 +254,7 @@ export class ReplyWriter {
 
   #reserve(count: number): void {
     const room = this.#bytes.length - this.#end;
-    if (room < count || (room < roomMin && this.#end === this.#start)) this.#renew(count);
+    if (room < count || (room < freeBytesMin && this.#end === this.#start)) this.#renew(count);
   }
 
   #renew(count: number): void {
@@ -262,7 +262,7 @@ export class ReplyWriter {
     const needed = length + count;
     if (needed > this.bytesMax) throw tooLong(this.bytesMax);
     const wanted = Math.min(this.bytesMax, length === 0 ? count : 2 * needed);
-    const next = new Uint8Array(Math.max(pieceBytes, wanted));
+    const next = new Uint8Array(Math.max(chunkBytes, wanted));
     next.set(this.#bytes.subarray(this.#start, this.#end));
     this.#bytes = next;
     this.#buffer = next.buffer;
@@ -293,7 +293,7 @@ export function encodeReplies(
     if (bytes > bytesMax) throw tooLong(bytesMax);
     encoded.push(writer.take());
   }
-  if (bytes < pieceBytes) idleWriter = writer;
+  if (bytes < chunkBytes) idleWriter = writer;
   return encoded;
 }
 

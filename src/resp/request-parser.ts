@@ -60,7 +60,7 @@ export class RequestParser {
   /** The length of the next argument; −1 until its header line has been read. */
   #length = -1;
   /** The bytes still to discard from a rejected request's argument, including its terminator. */
-  #unwanted = 0;
+  #discardBytes = 0;
 
   /** Bytes of the request that {@link next} found. */
   get requestBytes(): number {
@@ -241,7 +241,7 @@ export class RequestParser {
         this.refusal ??= `ERR the request exceeds the limit of ${requestBytesMax} bytes`;
       }
       this.#length = length;
-      this.#unwanted = length + 2;
+      this.#discardBytes = length + 2;
     }
     if (this.refusal !== undefined) return this.#skip();
     const end = this.#at + this.#length;
@@ -260,12 +260,12 @@ export class RequestParser {
 
   /** Discards an argument of a rejected request. Returns false if more input is needed. */
   #skip(): boolean {
-    const arrived = Math.min(this.#unwanted, this.#end - this.#at);
-    this.#unwanted -= arrived;
+    const arrived = Math.min(this.#discardBytes, this.#end - this.#at);
+    this.#discardBytes -= arrived;
     this.#at += arrived;
     this.#from = this.#at;
     this.count = 0;
-    if (this.#unwanted > 0) return false;
+    if (this.#discardBytes > 0) return false;
     this.#missing--;
     this.#length = -1;
     return true;

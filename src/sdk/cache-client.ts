@@ -434,14 +434,14 @@ export class CacheClient implements AsyncDisposable {
     const { timeoutMs = this.#settings.timeoutMs, signal } = options;
     const deadline = now() + timeoutMs;
     const guard = { reachability: this.#reachability, now, sleep };
-    const ask = () => this.admin.namespaces({ timeoutMs, signal });
+    const query = () => this.admin.namespaces({ timeoutMs, signal });
     const invalidate = (name: string): Promise<Receipt> => {
       const left = Math.max(1, deadline - now());
       return this.namespace(name).invalidateTags(tags, { ...options, timeoutMs: left });
     };
     const linked = this.#parts.failover?.linked ?? [];
     const inOthers = async (): Promise<Receipt> => {
-      const namespaces = tags.length === 0 ? [] : await unlessDown(guard, signal, ask);
+      const namespaces = tags.length === 0 ? [] : await unlessDown(guard, signal, query);
       const others = namespaces.map(({ name }) => name).filter((name) => !linked.includes(name));
       return invalidateEach(others, invalidate);
     };

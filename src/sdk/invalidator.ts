@@ -214,8 +214,9 @@ export class Invalidator {
         const isCutOff = failureOf(error)?.isCutOff === true;
         if (isCutOff && reachability.refused(address)) throw final(error, uncertain);
         const input = { attempt, attemptsMax: settings.attemptsMax, now: now(), deadline };
-        const again = error.retryable && failureOf(error) !== undefined;
-        const delay = again && !options.signal?.aborted ? nextDelay(input, backoff) : undefined;
+        const shouldRetry = error.retryable && failureOf(error) !== undefined;
+        const delay =
+          shouldRetry && !options.signal?.aborted ? nextDelay(input, backoff) : undefined;
         // Another attempt could not finish in time, and its timeout would be less informative than
         // this error.
         const isLate = now() + (delay ?? 0) > deadline - lastAttemptMs;
@@ -257,14 +258,14 @@ export async function invalidateEach<Namespace>(
   return merged(receipts);
 }
 
-/** The error to report for a partial failure. @param isBegun whether other parts succeeded */
-function partialFailureError(errors: readonly unknown[], isBegun: boolean): unknown {
+/** The error to report for a partial failure. @param isPartial whether other parts succeeded */
+function partialFailureError(errors: readonly unknown[], isPartial: boolean): unknown {
   const cacheErrors = errors.filter((error) => error instanceof CacheError);
   const [first] = cacheErrors;
   if (first === undefined || cacheErrors.length < errors.length) {
     return errors.find((error) => !(error instanceof CacheError));
   }
-  const isUncertain = isBegun || cacheErrors.some(({ outcome }) => outcome === "indeterminate");
+  const isUncertain = isPartial || cacheErrors.some(({ outcome }) => outcome === "indeterminate");
   return final(cacheErrors.length === 1 ? first : combineErrors(first, cacheErrors), isUncertain);
 }
 
@@ -287,14 +288,14 @@ function final(error: CacheError, uncertain: boolean): CacheError {
 /** Splits the targets into parts that fit into one request. */
 function splitTargets(targets: InvalidateTargets): { keys: Uint8Array[]; tags: string[] }[] {
   const max = limits.invalidateTargetsMax;
-  const pieces: { keys: Uint8Array[]; tags: string[] }[] = [];
+  const batches: { keys: Uint8Array[]; tags: string[] }[] = [];
   for (let at = 0; at < targets.keys.length; at += max) {
-    pieces.push({ keys: targets.keys.slice(at, at + max), tags: [] });
+    batches.push({ keys: targets.keys.slice(at, at + max), tags: [] });
   }
   for (let at = 0; at < targets.tags.length; at += max) {
-    pieces.push({ keys: [], tags: targets.tags.slice(at, at + max) });
+    batches.push({ keys: [], tags: targets.tags.slice(at, at + max) });
   }
-  return pieces.length === 0 ? [{ keys: [], tags: [] }] : pieces;
+  return batches.length === 0 ? [{ keys: [], tags: [] }] : batches;
 }
 
 function merged(receipts: readonly Receipt[]): Receipt {

@@ -44,7 +44,7 @@ export function slotOfKey(key: Key): Slot {
 }
 
 /** Copies a binary key, so that the caller may reuse its buffer. */
-export function ownKey(key: Key): Key {
+export function copyKey(key: Key): Key {
   return typeof key === "string" ? key : keyBytes(key);
 }
 
@@ -137,7 +137,7 @@ export function clampedDuration(name: string, given: number | string, min: numbe
  */
 export function durationOf(name: string, given: number | string, min: number, max: number): number {
   const ms = typeof given === "string" ? parsed(given) : given;
-  if (ms !== undefined) return wholeNumber(name, ms, min, max);
+  if (ms !== undefined) return checkedInteger(name, ms, min, max);
   const text = `${name} must be milliseconds or a string such as "10m"`;
   throw new CacheError("INVALID_ARGUMENT", `${text}, not ${JSON.stringify(given)}`);
 }
@@ -173,7 +173,7 @@ export function tagList(tags: readonly string[], max?: number): string[] {
  * Returns the number if it is an integer and in range.
  * @throws {CacheError} INVALID_ARGUMENT naming the argument otherwise
  */
-export function wholeNumber(name: string, value: number, min: number, max: number): number {
+export function checkedInteger(name: string, value: number, min: number, max: number): number {
   assertValid(numberProblem(name, value, min, max));
   return value;
 }

@@ -79,8 +79,9 @@ export class KeyScanner {
       } catch (error) {
         if (!(error instanceof CacheError)) throw error;
         const input = { attempt, attemptsMax: settings.attemptsMax, now: now(), deadline };
-        const again = error.retryable && failureOf(error) !== undefined;
-        const delay = again && !options.signal?.aborted ? nextDelay(input, backoff) : undefined;
+        const shouldRetry = error.retryable && failureOf(error) !== undefined;
+        const delay =
+          shouldRetry && !options.signal?.aborted ? nextDelay(input, backoff) : undefined;
         if (delay === undefined) throw error;
         tried.add(address);
         await sleep(delay, options.signal);

@@ -28,23 +28,24 @@ import { OperationRun } from "./call/operation-run.js";
 import type { RunParts } from "./call/run-parts.js";
 import { type CallOptions, callNames, checkCallOptions, noOptions } from "./call-options.js";
 import type { Codec, TextFor } from "./codec.js";
-import type { Ask } from "./coordination/ask.js";
 import { type LeaderOptions, Leadership } from "./coordination/leader.js";
-import { type LimitOptions, type LimitResult, takeLimit } from "./coordination/limit.js";
+import { consumeRateLimit, type LimitOptions, type LimitResult } from "./coordination/limit.js";
 import { type Held, LockCall, type LockOptions, lockSettings } from "./coordination/lock.js";
+import type { RequestSender } from "./coordination/request-sender.js";
+import { inBatches } from "./in-batches.js";
 import type { InvalidateOptions, InvalidateTargets, Invalidator } from "./invalidator.js";
 import {
+  checkedInteger,
   concernOf,
+  copyKey,
   type Key,
   keyBytes,
   listOf,
-  ownKey,
   slotOfKey,
   tagList,
   ttlFields,
   ttlOf,
   valueBytes,
-  wholeNumber,
 } from "./item-fields.js";
 import { firstPage, type KeyScanner, type KeysOptions, keyOf } from "./key-scanner.js";
 import type { Fallback } from "./load/fallback.js";
@@ -59,7 +60,7 @@ import type { ClusterMap } from "./map/shard-view.js";
 import type { HotKeys, HotNamespace } from "./near/hot-keys.js";
 import type { NearCache } from "./near/near-cache.js";
 import { type CachedItem, type Freshness, NearReader } from "./near/near-reader.js";
-import { isUnstorable, withoutOld } from "./old-value.js";
+import { deleteOldValue, isUnstorable } from "./old-value.js";
 import type { Receipt } from "./receipt.js";
 import {
   hasCondition,
@@ -70,7 +71,7 @@ import {
   type WriteOptions,
   writeNames,
 } from "./set-fields.js";
-import { type Names, warnOfOptions } from "./unknown-options.js";
+import { type Names, warnUnknownOptions } from "./unknown-options.js";
 
 /** The key of an internal read option: the enum value of GetRequest.Loader. */
 const asLoader = Symbol("loader");
@@ -123,12 +124,12 @@ export class NamespaceClient<Value> {
   /** The encoded fields shared by all `set` requests; created lazily. */
   #common: Encoded | undefined;
   /** The name's validation error, if any. Every operation is rejected with it. */
-  readonly #misnamed: Problem | undefined;
+  readonly #nameProblem: Problem | undefined;
   readonly #codec: Codec<Value>;
   /** The application's near cache. */
   readonly #appReader: NearReader<Value> | undefined;
   /** The reader used outside sessions. Session reads always go to the cluster. */
-  readonly #plainReader: NearReader<Value> | undefined;
+  readonly #defaultReader: NearReader<Value> | undefined;
   readonly #hot: HotNamespace | undefined;
   /** Caches hot keys if the application has no near cache. */
   #hotKeyReader: NearReader<Value> | undefined;
@@ -138,7 +139,7 @@ export class NamespaceClient<Value> {
   readonly #seen: SeenSlots | undefined;
   /** The namespace's read policy, and the map that it was taken from. */
   #policy: ReadPolicy | undefined;
-  #policyOf: ClusterMap | undefined;
+  #policyMap: ClusterMap | undefined;
 
   /**
    * @internal
@@ -152,8 +153,8 @@ export class NamespaceClient<Value> {
       );
     }
     this.#name = name;
-    this.#misnamed = namespaceProblem(name);
-    this.#encodedName = this.#misnamed === undefined ? commonFields(name) : noFields;
+    this.#nameProblem = namespaceProblem(name);
+    this.#encodedName = this.#nameProblem === undefined ? commonFields(name) : noFields;
     this.#seen = seen;
     this.#codec = codec;
     this.#parts = parts;
@@ -161,7 +162,7 @@ export class NamespaceClient<Value> {
     this.#hot = parts.hot?.namespace(name);
     if (parts.near && near)
       this.#appReader = new NearReader(parts.near, near, codec, { hot: this.#hot });
-    if (seen === undefined) this.#plainReader = this.#appReader;
+    if (seen === undefined) this.#defaultReader = this.#appReader;
   }
 
   /** The namespace's name. */
@@ -171,7 +172,7 @@ export class NamespaceClient<Value> {
 
   /** Returns the value of a key, or undefined on a miss. */
   get(key: Key, options: GetOptions = noOptions): Promise<Value | undefined> {
-    if (options !== noOptions) warnOfOptions("get", options, getNames);
+    if (options !== noOptions) warnUnknownOptions("get", options, getNames);
     return this.#get(key, options);
   }
 
@@ -186,7 +187,7 @@ export class NamespaceClient<Value> {
 
   /** Like {@link get}, but also returns the item's version, age and remaining TTL. */
   lookup(key: Key, options: GetOptions = noOptions): Promise<Lookup<Value>> {
-    if (options !== noOptions) warnOfOptions("get", options, getNames);
+    if (options !== noOptions) warnUnknownOptions("get", options, getNames);
     const cached = this.#nearValue(key, options);
     if (cached !== undefined)
       return Promise.resolve(cachedLookup(cached.fields, this.#parts.now()));
@@ -197,8 +198,8 @@ export class NamespaceClient<Value> {
 
   /** Returns the values in key order, with undefined for misses. Rejects if any read fails. */
   getMany(keys: readonly Key[], options: GetOptions = noOptions): Promise<(Value | undefined)[]> {
-    if (options !== noOptions) warnOfOptions("get", options, getNames);
-    return inBatches(keys, (some) => Promise.all(some.map((key) => this.#get(key, options))));
+    if (options !== noOptions) warnUnknownOptions("get", options, getNames);
+    return inBatches(keys, (batch) => Promise.all(batch.map((key) => this.#get(key, options))));
   }
 
   /**
@@ -217,10 +218,10 @@ export class NamespaceClient<Value> {
     loader: Loader<Value>,
     options: LoadOptions<Value> = noOptions,
   ): Promise<Value | undefined> {
-    if (options !== noOptions) warnOfOptions("getOrLoad", options, loadNames);
+    if (options !== noOptions) warnUnknownOptions("getOrLoad", options, loadNames);
     const cached = this.#nearValue(key, noOptions);
     if (cached !== undefined) return cached.answer as Promise<Value>;
-    return this.#loading().one(key, loader, options);
+    return this.#getLoads().one(key, loader, options);
   }
 
   /**
@@ -232,8 +233,8 @@ export class NamespaceClient<Value> {
     loader: ManyLoader<Name, Value>,
     options: LoadOptions<Value> = noOptions,
   ): Promise<(Value | undefined)[]> {
-    if (options !== noOptions) warnOfOptions("getOrLoad", options, loadNames);
-    return this.#loading().many(keys, loader, options);
+    if (options !== noOptions) warnUnknownOptions("getOrLoad", options, loadNames);
+    return this.#getLoads().many(keys, loader, options);
   }
 
   /** Without a codec, writes a string as UTF-8. */
@@ -241,7 +242,7 @@ export class NamespaceClient<Value> {
   /** Writes an item. Retries never apply the write twice. */
   set(key: Key, value: Value, options?: SetOptions): Promise<SetResult>;
   set(key: Key, value: Value, options: SetOptions = noOptions): Promise<SetResult> {
-    if (options !== noOptions) warnOfOptions("set", options, setNames);
+    if (options !== noOptions) warnUnknownOptions("set", options, setNames);
     const written = this.#set(key, value, options);
     if (!options?.orDelete) return written;
     return written.catch((error: unknown) => this.#deleteOld(key, error, options));
@@ -252,19 +253,19 @@ export class NamespaceClient<Value> {
     if (!isUnstorable(error) || hasCondition(options)) throw error;
     const { timeoutMs, signal } = options;
     const mayDrop = this.rules?.droppable ?? false;
-    throw await withoutOld(error, mayDrop, () => this.#delete(key, { timeoutMs, signal }));
+    throw await deleteOldValue(error, mayDrop, () => this.#delete(key, { timeoutMs, signal }));
   }
 
   #set(key: Key, value: Value, options: SetOptions): Promise<SetResult> {
     const parts = this.#parts;
     const written = new Promise<SetResult>((resolve, reject) => {
-      assertValid(this.#misnamed);
+      assertValid(this.#nameProblem);
       checkCallOptions(options);
       const operation = new SetOperation(this.#setFields(key, value, options), parts.own);
       new OperationRun(parts, operation, options, resolve, reject).begin(parts.inFlight);
     });
-    const isAlone = this.#seen === undefined && this.#notifiedReader() === undefined;
-    return !parts.fallback.isOpen && isAlone ? written : this.#noted(key, written);
+    const isUntracked = this.#seen === undefined && this.#notifiedReader() === undefined;
+    return !parts.fallback.isOpen && isUntracked ? written : this.#trackWrite(key, written);
   }
 
   #setFields(key: Key, value: Value, options: SetOptions) {
@@ -282,9 +283,9 @@ export class NamespaceClient<Value> {
     };
   }
 
-  #noted(key: Key, written: Promise<SetResult>): Promise<SetResult> {
+  #trackWrite(key: Key, written: Promise<SetResult>): Promise<SetResult> {
     return written.then((result) => {
-      this.#wrote(key, slotOfKey(key), result.version);
+      this.#recordWrite(key, slotOfKey(key), result.version);
       return result;
     });
   }
@@ -297,12 +298,12 @@ export class NamespaceClient<Value> {
     entries: Iterable<readonly [Key, Value]>,
     options: SetOptions = noOptions,
   ): Promise<(SetResult | CacheError)[]> {
-    if (options !== noOptions) warnOfOptions("set", options, setNames);
+    if (options !== noOptions) warnUnknownOptions("set", options, setNames);
     if (typeof entries?.[Symbol.iterator] !== "function" || typeof entries === "string") {
       throw new CacheError("INVALID_ARGUMENT", "entries must be [key, value] pairs or a Map");
     }
-    const settled = await inBatches([...entries], (some) =>
-      Promise.allSettled(some.map((entry) => this.#setPair(entry, options))),
+    const settled = await inBatches([...entries], (batch) =>
+      Promise.allSettled(batch.map((entry) => this.#setPair(entry, options))),
     );
     return settled.map((one) => (one.status === "fulfilled" ? one.value : errorOf(one.reason)));
   }
@@ -328,7 +329,7 @@ export class NamespaceClient<Value> {
       const bytes = keyBytes(key);
       const slot = slotOf(bytes);
       return new RareOperation("delete", slot, { namespace: this.#name, key: bytes }, (reply) => {
-        this.#wrote(key, slot, reply.fence?.sequence);
+        this.#recordWrite(key, slot, reply.fence?.sequence);
         return reply.existed;
       });
     });
@@ -336,12 +337,12 @@ export class NamespaceClient<Value> {
 
   /** Resets an item's TTL to `options.ttl`. Default: the namespace's `ttl_default`. */
   touch(key: Key, options: WriteOptions = noOptions): Promise<TouchResult> {
-    if (options !== noOptions) warnOfOptions("touch", options, writeNames);
+    if (options !== noOptions) warnUnknownOptions("touch", options, writeNames);
     return this.#run(options, () => {
       const bytes = keyBytes(key);
       const slot = slotOf(bytes);
-      return new RareOperation("touch", slot, this.#written(bytes, options), (reply) => {
-        this.#wrote(key, slot, reply.fence?.sequence);
+      return new RareOperation("touch", slot, this.#writeFields(bytes, options), (reply) => {
+        this.#recordWrite(key, slot, reply.fence?.sequence);
         const touched = reply.status === cache.v1.TouchResponse.Status.TOUCHED;
         return { touched, ttlMs: reply.ttlMs ?? undefined };
       });
@@ -358,16 +359,16 @@ export class NamespaceClient<Value> {
     delta = 1,
     options: WriteOptions & { readonly initial?: number | undefined } = noOptions,
   ): Promise<IncrementResult> {
-    if (options !== noOptions) warnOfOptions("increment", options, incrementNames);
+    if (options !== noOptions) warnUnknownOptions("increment", options, incrementNames);
     return this.#run(options, () => {
       const bytes = keyBytes(key);
       const { MIN_SAFE_INTEGER: min, MAX_SAFE_INTEGER: max } = Number;
-      wholeNumber("delta", delta, min, max);
-      const initial = wholeNumber("initial", options.initial ?? 0, min, max);
-      const request = { delta, initial, ...this.#written(bytes, options) };
+      checkedInteger("delta", delta, min, max);
+      const initial = checkedInteger("initial", options.initial ?? 0, min, max);
+      const request = { delta, initial, ...this.#writeFields(bytes, options) };
       const slot = slotOf(bytes);
       return new RareOperation("increment", slot, request, (reply) => {
-        this.#wrote(key, slot, reply.fence?.sequence);
+        this.#recordWrite(key, slot, reply.fence?.sequence);
         const { value, version, ttlMs } = reply;
         return { value, version, ttlMs: ttlMs ?? undefined };
       });
@@ -376,7 +377,7 @@ export class NamespaceClient<Value> {
 
   /** Applies a sliding-window rate limit: allows at most `max` events for the key in any `per`. */
   limit(key: Key, options: LimitOptions): Promise<LimitResult> {
-    return takeLimit(this.#ask(), key, options);
+    return consumeRateLimit(this.#sender(), key, options);
   }
 
   /**
@@ -391,7 +392,7 @@ export class NamespaceClient<Value> {
     options: LockOptions,
     work: (held: Held) => Promise<Result> | Result,
   ): Promise<Result> {
-    return new LockCall(this.#ask(), key, lockSettings(options)).run(work);
+    return new LockCall(this.#sender(), key, lockSettings(options)).run(work);
   }
 
   /**
@@ -403,10 +404,10 @@ export class NamespaceClient<Value> {
     work: (held: Held) => Promise<unknown> | unknown,
     options: LeaderOptions = {},
   ): Leadership {
-    return new Leadership(this.#ask(), key, work, options);
+    return new Leadership(this.#sender(), key, work, options);
   }
 
-  #ask(): Ask {
+  #sender(): RequestSender {
     return { namespace: this.#name, run: (options, make) => this.#run(options, make) };
   }
 
@@ -423,7 +424,7 @@ export class NamespaceClient<Value> {
 
   /** Invalidates every item in this namespace. */
   async invalidateAll(options: InvalidateOptions = {}): Promise<Receipt> {
-    return this.#forgetting({ keys: [], tags: [] }, options);
+    return this.#runInvalidation({ keys: [], tags: [] }, options);
   }
 
   /**
@@ -431,7 +432,7 @@ export class NamespaceClient<Value> {
    * scan is returned once, or more often if a shard is split. Other keys may be missed.
    */
   async *keys(options: KeysOptions = {}): AsyncGenerator<Key, void, undefined> {
-    assertValid(this.#misnamed);
+    assertValid(this.#nameProblem);
     checkCallOptions(options);
     let request = firstPage(this.#name, options);
     do {
@@ -446,16 +447,16 @@ export class NamespaceClient<Value> {
     if (targets.keys.length + targets.tags.length === 0) {
       return Promise.resolve({ id: "", shards: [], appliedMs: {}, mapVersion: 0 });
     }
-    return this.#forgetting(targets, options);
+    return this.#runInvalidation(targets, options);
   }
 
   /** Also invalidates the near cache before the call resolves. */
-  async #forgetting(targets: InvalidateTargets, options: InvalidateOptions): Promise<Receipt> {
-    assertValid(this.#misnamed);
+  async #runInvalidation(targets: InvalidateTargets, options: InvalidateOptions): Promise<Receipt> {
+    assertValid(this.#nameProblem);
     const { invalidator, inFlight } = this.#parts;
     const running = invalidator.run(this.#name, targets, options);
     const receipt = await (inFlight?.add(running) ?? running);
-    this.#parts.fallback.worked();
+    this.#parts.fallback.recordSuccess();
     this.#seen?.recordAll(receipt.shards);
     this.#parts.own?.recordAll(receipt.shards);
     if (targets.keys.length > 0) this.#notifiedReader()?.invalidatedKeys(targets.keys, receipt);
@@ -464,19 +465,19 @@ export class NamespaceClient<Value> {
   }
 
   /** Updates the session and the near cache after a write of this client. */
-  #wrote(key: Key, slot: Slot, sequence = 0): void {
+  #recordWrite(key: Key, slot: Slot, sequence = 0): void {
     // Fallback loads in flight may predate this write, so later callers must not join them.
-    this.#parts.fallback.worked();
+    this.#parts.fallback.recordSuccess();
     this.#seen?.note(slot, sequence);
     this.#parts.own?.note(slot, sequence);
     this.#notifiedReader()?.wrote(key, sequence);
   }
 
   /** The policy for reads without an explicit mode; undefined means read from the primary. */
-  #followed(): ReadPolicy | undefined {
+  #defaultPolicy(): ReadPolicy | undefined {
     const { map } = this.#parts.router;
-    if (map !== this.#policyOf) {
-      this.#policyOf = map;
+    if (map !== this.#policyMap) {
+      this.#policyMap = map;
       this.#policy = map.readPolicies.get(this.#name);
     }
     return this.#policy;
@@ -485,29 +486,29 @@ export class NamespaceClient<Value> {
   /** For loads: reads a key from a nearby replica, if the namespace allows that. */
   #readNearby(key: Key, timeoutMs: number, loader: number): Promise<Claim<Value>> | undefined {
     const { router, now } = this.#parts;
-    if (this.#seen !== undefined || this.#followed() === undefined) return undefined;
+    if (this.#seen !== undefined || this.#defaultPolicy() === undefined) return undefined;
     if (router.nearest(slotOfKey(key), [], now()) === undefined) return undefined;
     return new Promise((resolve, reject) => {
       this.#read(key, { timeoutMs, [asLoader]: loader }, nearbyClaim<Value>, resolve, reject);
     });
   }
 
-  #loading(): Loads<Value> {
+  #getLoads(): Loads<Value> {
     this.#loads ??= new Loads({
       name: this.#name,
       encodedName: this.#encodedName,
-      misnamed: this.#misnamed,
+      nameProblem: this.#nameProblem,
       codec: this.#codec,
       parts: this.#parts,
       cached: (key) => this.#nearValue(key, noOptions)?.fields,
       nearby: (key, timeoutMs, loader) => this.#readNearby(key, timeoutMs, loader),
-      heldMs: () => heldMsOf(this.#followed()),
+      fallbackTtlMs: () => fallbackTtlOf(this.#defaultPolicy()),
       mayDrop: () => this.rules?.droppable ?? false,
       negativeMs: () => this.rules?.negativeMs,
-      keep: (key) => this.#plainReader?.begin(key, slotOfKey(key)),
+      keep: (key) => this.#defaultReader?.begin(key, slotOfKey(key)),
       hot: this.#hot,
-      saw: (slot, sequence) => this.#seen?.note(slot, sequence),
-      wrote: (key, sequence) => this.#wrote(key, slotOfKey(key), sequence),
+      onSequence: (slot, sequence) => this.#seen?.note(slot, sequence),
+      wrote: (key, sequence) => this.#recordWrite(key, slotOfKey(key), sequence),
       set: (key, value, options) => this.#set(key, value, options),
     });
     return this.#loads;
@@ -520,34 +521,35 @@ export class NamespaceClient<Value> {
     resolve: (result: Result) => void,
     reject: (error: CacheError) => void,
   ): void {
-    assertValid(this.#misnamed);
+    assertValid(this.#nameProblem);
     checkCallOptions(options);
     const item = itemBytes(key);
     const { slot } = item;
     const explicit = requestedMode(options);
-    const mode = explicit ?? (this.#seen ? "session" : (this.#followed()?.mode ?? "linearizable"));
+    const mode =
+      explicit ?? (this.#seen ? "session" : (this.#defaultPolicy()?.mode ?? "linearizable"));
     const plan = mode === "linearizable" ? undefined : this.#readPlan(mode, explicit, options);
     // Sessions read from the cluster.
     const hotKey = plan && this.#seen === undefined ? this.#hot?.find(key) : undefined;
-    const keeper = this.#plainReader ?? (hotKey?.isKept ? this.#notifiedReader() : undefined);
-    const keep = mode === "session" ? undefined : keeper?.begin(key, slot);
+    const nearReader = this.#defaultReader ?? (hotKey?.isKept ? this.#notifiedReader() : undefined);
+    const keep = mode === "session" ? undefined : nearReader?.begin(key, slot);
     const spreads = hotKey !== undefined && keep === undefined && mode === "bounded";
     const extras = plan || keep ? { replicaRead: plan, keep, spreads } : undefined;
     const near = keep !== undefined;
-    const plain = { namespace: this.#encodedName, item, key: ownKey(key), readMode: 0, near };
+    const plain = { namespace: this.#encodedName, item, key: copyKey(key), readMode: 0, near };
     const fields = plan === undefined ? plain : this.#readFields(plain, mode, slot, options);
-    const readReply = this.#noting(slot, mode, result);
+    const readReply = this.#trackingReply(slot, mode, result);
     const operation = new GetOperation(fields, this.#codec, readReply, extras, this.#hot);
-    const onError = this.#seen === undefined ? reject : forgetting(this.#seen, slot, reject);
+    const onError = this.#seen === undefined ? reject : resetOnLoss(this.#seen, slot, reject);
     new OperationRun(this.#parts, operation, options, resolve, onError).begin();
   }
 
   /** Looks up a key in the near cache, if the read's options allow it. */
   #nearValue(key: Key, options: GetOptions): CachedItem | undefined {
-    const policy = this.#followed();
+    const policy = this.#defaultPolicy();
     // A cached value may be older than one this client has read from the cluster.
     if (policy?.mode === "session") return undefined;
-    if (this.#plainReader !== undefined) return this.#plainReader.find(key, options);
+    if (this.#defaultReader !== undefined) return this.#defaultReader.find(key, options);
     if (this.#hot === undefined || this.#hot.isIdle || this.#seen !== undefined) return undefined;
     const isPlain = options?.readMode === undefined && options?.maxStalenessMs === undefined;
     return this.#notifiedReader()?.findBounded(
@@ -571,7 +573,9 @@ export class NamespaceClient<Value> {
   #readPlan(mode: ReadMode, explicit: ReadMode | undefined, options: ReadOptions): ReplicaRead {
     if (options[asLoader] !== undefined) {
       const { fallback, now } = this.#parts;
-      return { rated: (node, rate) => fallback.paceOf(this.#name).learn(node, rate, now()) };
+      return {
+        onLoadRate: (node, rate) => fallback.limiterOf(this.#name).setRate(node, rate, now()),
+      };
     }
     if (mode !== "session") return {};
     if (this.#seen !== undefined) return { seen: this.#seen };
@@ -591,12 +595,12 @@ export class NamespaceClient<Value> {
   }
 
   /** Records a read's sequence number in the session, or else in the client. */
-  #noting<Result>(
+  #trackingReply<Result>(
     slot: Slot,
     mode: ReadMode,
     result: ReadReply<Value, Result>,
   ): ReadReply<Value, Result> {
-    if (this.#seen !== undefined) return noting(this.#seen, slot, mode, result);
+    if (this.#seen !== undefined) return trackInSession(this.#seen, slot, mode, result);
     const { own } = this.#parts;
     if (mode !== "session" || own === undefined) return result;
     return (reply, value, node) => {
@@ -608,13 +612,13 @@ export class NamespaceClient<Value> {
   /** Starts an operation. Invalid arguments reject the promise, too. */
   #run<Result>(options: CallOptions, make: () => Operation<Result>): Promise<Result> {
     return new Promise<Result>((resolve, reject) => {
-      assertValid(this.#misnamed);
+      assertValid(this.#nameProblem);
       checkCallOptions(options);
       new OperationRun(this.#parts, make(), options, resolve, reject).begin(this.#parts.inFlight);
     });
   }
 
-  #written(key: Uint8Array, options: WriteOptions) {
+  #writeFields(key: Uint8Array, options: WriteOptions) {
     const ttlMs = ttlOf(options.ttl);
     const writeConcern = concernOf(options.writeConcern);
     const { clientId, requestSeq } = this.#parts.identities.next();
@@ -626,7 +630,7 @@ export class NamespaceClient<Value> {
  * Records a read's sequence in the session. In session mode, a miss is already recorded by its
  * token; in other modes, it may reflect everything up to its load stamp.
  */
-function noting<Value, Result>(
+function trackInSession<Value, Result>(
   seen: SeenSlots,
   slot: Slot,
   mode: ReadMode,
@@ -639,7 +643,7 @@ function noting<Value, Result>(
 }
 
 /** Reports a lost write once. After that, the session continues from the current state. */
-function forgetting(seen: SeenSlots, slot: Slot, reject: (error: CacheError) => void) {
+function resetOnLoss(seen: SeenSlots, slot: Slot, reject: (error: CacheError) => void) {
   return (error: CacheError): void => {
     if (error.code === "WRITE_LOST") seen.forget(slot);
     reject(error);
@@ -660,7 +664,7 @@ function requestedMode(options: GetOptions): ReadMode | undefined {
   if (readMode !== undefined && readMode !== "bounded") {
     throw new CacheError("INVALID_ARGUMENT", `maxStalenessMs conflicts with readMode ${readMode}`);
   }
-  wholeNumber("maxStalenessMs", maxStalenessMs, 1, limits.ttlMsMax);
+  checkedInteger("maxStalenessMs", maxStalenessMs, 1, limits.ttlMsMax);
   return "bounded";
 }
 
@@ -670,28 +674,14 @@ function freshnessOf({ mode, maxStalenessMs }: ReadPolicy): Freshness {
 }
 
 /** The maximum local TTL of a value loaded while the cache was unavailable. */
-const heldMsMax = 3000;
+const fallbackTtlMsMax = 3000;
 
 /** The local TTL of such a value, within the namespace's staleness bound. */
-function heldMsOf(policy: ReadPolicy | undefined): number {
+function fallbackTtlOf(policy: ReadPolicy | undefined): number {
   if (policy === undefined) return 0;
-  return policy.mode === "bounded" ? Math.min(policy.maxStalenessMs, heldMsMax) : heldMsMax;
-}
-
-/** The maximum number of keys in flight per call. More would only queue locally. */
-const portion = 4096;
-
-/** Processes a long list in batches. Returns the results in order. */
-async function inBatches<One, Result>(
-  all: readonly One[],
-  work: (some: readonly One[]) => Promise<Result[]>,
-): Promise<Result[]> {
-  if (listOf("keys", all).length <= portion) return work(all);
-  const results: Result[] = [];
-  for (let from = 0; from < all.length; from += portion) {
-    for (const one of await work(all.slice(from, from + portion))) results.push(one);
-  }
-  return results;
+  return policy.mode === "bounded"
+    ? Math.min(policy.maxStalenessMs, fallbackTtlMsMax)
+    : fallbackTtlMsMax;
 }
 
 function errorOf(reason: unknown): CacheError {

@@ -16,7 +16,7 @@ export function isUnstorable(error: unknown): error is CacheError {
  * @param mayDrop whether the namespace's items can always be reloaded
  * @returns the same error, extended by what happened to the old value
  */
-export async function withoutOld(
+export async function deleteOldValue(
   { code, message, cause, details }: CacheError,
   mayDrop: boolean,
   remove: () => Promise<unknown>,

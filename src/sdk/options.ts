@@ -13,7 +13,7 @@ import { fallbacksMax } from "./failover/cluster-marks.js";
 import type { NearSettings } from "./near/near-cache.js";
 import { type SecurityOptions, securityOf } from "./security-options.js";
 import type { OpenTelemetry } from "./telemetry/open-telemetry.js";
-import { type Names, warnOfOptions } from "./unknown-options.js";
+import { type Names, warnUnknownOptions } from "./unknown-options.js";
 
 /** The default endpoints: the local cluster that `npm start` runs. */
 export const defaultEndpoints: readonly string[] = [
@@ -166,7 +166,7 @@ export function resolveOptions(options: ConnectOptions): ClientSettings {
       `expected options such as { endpoints: ["host:7401"] }, not ${redacted(String(options))}`,
     );
   }
-  warnOfOptions("connect", options, connectNames);
+  warnUnknownOptions("connect", options, connectNames);
   checkedSwitch("shared", options.shared ?? false);
   const id = options.clientId ?? "";
   if (options.clientId === "" || id.length > nameMax) {
@@ -216,7 +216,7 @@ export function fallbackOptions({ fallback = [], ...own }: ConnectOptions): Conn
     throw invalid(`fallback may name at most ${fallbacksMax} clusters, not ${fallback.length}`);
   }
   return fallback.map((one: FallbackOptions, at) => {
-    warnOfOptions("fallback", one, fallbackNames);
+    warnUnknownOptions("fallback", one, fallbackNames);
     const { endpoints, endpointsOnly = own.endpointsOnly, tls = own.tls } = one;
     // A token needs TLS, and would override the user of the entry's certificate.
     const takesNoToken = one.tls === false || (one.tls !== true && one.tls?.cert !== undefined);

@@ -6,7 +6,7 @@ import { itemNumbersOf, noItemNumbers } from "../model/data-request.js";
 import type { WriteConcern } from "../model/namespace-config.js";
 import { type Encoded, encodedOf, noFields } from "../wire/request-frames.js";
 import { type CallOptions, callNames } from "./call-options.js";
-import { type Ttl, tagList, wholeNumber } from "./item-fields.js";
+import { checkedInteger, type Ttl, tagList } from "./item-fields.js";
 import type { Names } from "./unknown-options.js";
 
 /** Options of every write. */
@@ -103,7 +103,7 @@ function conditionOf(options: SetOptions): cache.v1.Condition.$Shape | undefined
   if (ifAbsent) named.push({ ifAbsent: true });
   if (ifPresent) named.push({ ifPresent: true });
   const version = (name: string, value: number) => {
-    return wholeNumber(name, value, 0, Number.MAX_SAFE_INTEGER);
+    return checkedInteger(name, value, 0, Number.MAX_SAFE_INTEGER);
   };
   if (ifVersion !== undefined) named.push({ ifVersion: version("ifVersion", ifVersion) });
   if (sourceVersion !== undefined) {

@@ -11,7 +11,7 @@ const warningsMax = 100;
 const warned = new Set<string>();
 
 /** Warns about options passed to a method that are not among the known ones. */
-export function warnOfOptions(method: string, options: object | null, names: object): void {
+export function warnUnknownOptions(method: string, options: object | null, names: object): void {
   if (typeof options !== "object" || options === null) return;
   for (const name in options) {
     if (name in names) continue;

@@ -20,8 +20,8 @@ import {
   requireAddressable,
 } from "./config/node-config.js";
 import { insecurityOf } from "./config/node-security.js";
-import type { NodeNotice, StarterNotice } from "./local/notices.js";
-import { joined } from "./node/join-cluster.js";
+import type { LauncherNotice, NodeNotice } from "./local/notices.js";
+import { withClusterVoters } from "./node/join-cluster.js";
 import { recoverStore } from "./node/recover-store.js";
 import { discardIfRemoved, markRemoved } from "./node/rejoin.js";
 import { type RunningNode, startNode } from "./node/start-node.js";
@@ -92,7 +92,7 @@ async function run(args: readonly string[]): Promise<void> {
   if (configured.rejoins && (await discardIfRemoved(configured.data))) {
     print(`${configured.id} was removed from its cluster, and joins as a new node`);
   }
-  const config = await joined(configured, print);
+  const config = await withClusterVoters(configured, print);
   const ended = (reason: string): void => {
     // Like a node with a damaged store, a removed node must start again with an empty one.
     const isRemoved = reason.includes("was removed");
@@ -102,7 +102,7 @@ async function run(args: readonly string[]): Promise<void> {
   requireAddressable(config.memoryBytes);
   guardAgainstGarbage(config.memoryBytes);
   const running = await startNode(config, ended, () => readNodeFields(flags, process.cwd()));
-  greet(config);
+  printStartup(config);
   if (running.node.lostVotes.includes(config.id)) {
     const why = "its store ID in --voters is wrong, or the data directory was replaced";
     print(`${config.id} has no vote: ${why}; see \`cachectl status\` for the fix`);
@@ -123,7 +123,7 @@ function reportAwaitedNodes({ node }: RunningNode, print: (line: string) => void
   }, awaitedMs);
 }
 
-function greet(config: NodeConfig): void {
+function printStartup(config: NodeConfig): void {
   const http = config.http === "" ? "" : `, http ${config.http}`;
   if (process.send !== undefined) notifyParent({ kind: "started", stopMsMax: config.stopMsMax });
   // With the log on standard output, the log itself reports this, and readers expect only JSON.
@@ -151,16 +151,16 @@ function endOnSignals(running: RunningNode, stopMsMax: number): void {
     if (signal !== "SIGINT" || !process.connected) leave(signal);
   });
   // The parent process has died or is stopping the whole cluster, so no node can take over.
-  const stopAtOnce = (): void => {
+  const stopNow = (): void => {
     leaving = true;
     end(running.seal(stopMsMax - closingMs).then(() => running.stop()));
   };
-  process.on("message", (notice: StarterNotice) => {
-    if (notice.kind === "stop") stopAtOnce();
+  process.on("message", (notice: LauncherNotice) => {
+    if (notice.kind === "stop") stopNow();
   });
-  process.on("disconnect", stopAtOnce);
+  process.on("disconnect", stopNow);
   // The launcher may have died while this node started.
-  if (process.send !== undefined && !process.connected) stopAtOnce();
+  if (process.send !== undefined && !process.connected) stopNow();
   process.on("uncaughtException", (error) => {
     running.logger.error("uncaught exception", { reason: error.stack ?? error.message });
     running.logger.flush();

@@ -9,10 +9,10 @@ import type { StepProgram } from "../model/step.js";
 import { type Query, StepThreads } from "../platform/step-thread.js";
 import { systemClock } from "../platform/system-clock.js";
 import { threadMs } from "../platform/thread-time.js";
-import { createStepProgram, type StepWorld } from "../redis/executor.js";
+import { createStepProgram, type StepEnvironment } from "../redis/executor.js";
 import { defaultSlice } from "../redis/types/work.js";
 
-type Subscribers = NonNullable<StepWorld["subscribers"]>;
+type Subscribers = NonNullable<StepEnvironment["subscribers"]>;
 
 const audience = message(struct({ namespace: text(), channel: bytes, isSharded: flag }));
 const count = message(counter());
@@ -41,7 +41,7 @@ export function backgroundProgram(query: Query): StepProgram {
 }
 
 function programFor(
-  thread: NonNullable<StepWorld["thread"]>,
+  thread: NonNullable<StepEnvironment["thread"]>,
   subscribers: Subscribers,
 ): StepProgram {
   return createStepProgram({

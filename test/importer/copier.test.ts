@@ -4,9 +4,9 @@ import { expect, it } from "vitest";
 import { Connection, textOf } from "../../src/importer/connection.js";
 import { Copier } from "../../src/importer/copier.js";
 import { openSource } from "../../src/importer/databases.js";
-import { sourceAddressOf } from "../../src/importer/old-address.js";
 import { RedisServer } from "../../src/importer/redis-server.js";
 import { Relay } from "../../src/importer/relay.js";
+import { sourceAddressOf } from "../../src/importer/source-address.js";
 import { hasRedis7, RedisProcess } from "../support/redis-server.js";
 import { contentsOf } from "./sample-keys.js";
 

@@ -12,7 +12,7 @@ import { Database } from "../../src/postgres/database.js";
 import { loadPg } from "../../src/postgres/packages.js";
 import { type CacheClient, connect, json } from "../../src/sdk/index.js";
 import { readNodeConfig } from "../../src/server/config/node-config.js";
-import { joined } from "../../src/server/node/join-cluster.js";
+import { withClusterVoters } from "../../src/server/node/join-cluster.js";
 import { type RunningNode, startNode } from "../../src/server/node/start-node.js";
 import { cachectl, cachectlJson } from "../cli/run-cachectl.js";
 import { eventually } from "../eventually.js";
@@ -248,7 +248,7 @@ describe.skipIf(isMissing)("a namespace with write_behind", () => {
     const flags = { id: "n2", data: join(folder, "n2"), log: join(folder, "log"), http: "none" };
     const listen = `127.0.0.1:${await freePort()}`;
     const given = new Map(Object.entries({ ...flags, listen, join: first.address }));
-    const config = await joined(readNodeConfig(given, "/"));
+    const config = await withClusterVoters(readNodeConfig(given, "/"));
     second = await startNode(config, (reason) => expect.unreachable(reason));
     // Both nodes and the worker share this process, on a machine that may be busy.
     const timeouts = { timeoutMs: 60_000, tryTimeoutMs: 30_000 };

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { Redis, type RedisOptions } from "ioredis";
 import { spokenVersions } from "../../src/model/cluster-version.js";
 import { readNodeConfig } from "../../src/server/config/node-config.js";
-import { joined } from "../../src/server/node/join-cluster.js";
+import { withClusterVoters } from "../../src/server/node/join-cluster.js";
 import { type RunningNode, startNode } from "../../src/server/node/start-node.js";
 import { eventually } from "../eventually.js";
 import { freePort } from "../support/port-block.js";
@@ -54,7 +54,7 @@ export async function startRedisNode(
     ...(isInitialVoter ? { shards: "8", "lease-ms": "10000" } : {}),
     ...more,
   };
-  const config = await joined(readNodeConfig(new Map(Object.entries(flags)), "/"));
+  const config = await withClusterVoters(readNodeConfig(new Map(Object.entries(flags)), "/"));
   const running = await startNode(config, (reason) => {
     throw new Error(reason);
   });

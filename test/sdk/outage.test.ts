@@ -197,7 +197,7 @@ it("loads after a shed read only if the origin has no limit", async () => {
   world.isOverloaded = true;
   const load = vi.fn(() => "v");
   expect((await timed(() => world.items.getOrLoad("a", load))).code).toBe("ok");
-  world.fallback.paceOf("default").learn("a", 1000, now());
+  world.fallback.limiterOf("default").setRate("a", 1000, now());
   expect((await timed(() => world.items.getOrLoad("b", load))).code).toBe("ORIGIN_BUSY");
   expect(load).toHaveBeenCalledTimes(1);
 });

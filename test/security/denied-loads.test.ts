@@ -2,8 +2,8 @@
 import { once } from "node:events";
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from "vitest";
 import { CacheError } from "../../src/model/cache-error.js";
-import type { Ask } from "../../src/sdk/coordination/ask.js";
 import { LockCall } from "../../src/sdk/coordination/lock.js";
+import type { RequestSender } from "../../src/sdk/coordination/request-sender.js";
 import { connect as connectByFetch, text as fetchText } from "../../src/sdk/fetch.js";
 import { type ConnectOptions, connect, type NamespaceClient, text } from "../../src/sdk/index.js";
 import { eventually } from "../eventually.js";
@@ -110,7 +110,7 @@ it("a lock lost through revoked access reports the cause", async () => {
   const denial = new CacheError("UNAUTHENTICATED", "the token was revoked");
   const granted = [{ fence: 1, ahead: 0, heldMs: 0 }];
   const run = async (): Promise<unknown> => granted.pop() ?? Promise.reject(denial);
-  const ask = { namespace: "locks", run } as Ask;
+  const ask = { namespace: "locks", run } as RequestSender;
   const work = ({ signal }: { readonly signal: AbortSignal }) => once(signal, "abort");
   const call = new LockCall(ask, "job", { ttlMs: 900, waitMs: 0, signal: undefined });
   await expect(call.run(work)).rejects.toMatchObject({ code: "CONFLICT", cause: denial });

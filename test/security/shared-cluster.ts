@@ -8,7 +8,7 @@ import { connect } from "node:tls";
 import { spokenVersions } from "../../src/model/cluster-version.js";
 import type { Role } from "../../src/model/user.js";
 import { readNodeConfig } from "../../src/server/config/node-config.js";
-import { joined } from "../../src/server/node/join-cluster.js";
+import { withClusterVoters } from "../../src/server/node/join-cluster.js";
 import { startNode } from "../../src/server/node/start-node.js";
 import { eventually, until } from "../eventually.js";
 import { PlainClient } from "../redis/plain-client.js";
@@ -38,7 +38,7 @@ async function startNodes() {
     http: at(await freePort()),
     "redis-proxy": at(ports.second),
   };
-  const config = await joined(readNodeConfig(new Map(Object.entries(flags)), "/"));
+  const config = await withClusterVoters(readNodeConfig(new Map(Object.entries(flags)), "/"));
   const second = await startNode(config, (reason) => {
     throw new Error(reason);
   });

@@ -153,12 +153,12 @@ class WriteListener {
       const isCommitted = fate !== "dies before the commit";
       if (isCommitted) database.commit(fromUtf8(task.key), fromUtf8(task.value), lateMs);
       const end = { kind: "item", value: task.value, tags: [], ttlMs: undefined } as const;
-      const over = () => (fate === "answers" ? worker.ended(id, end) : worker.gone());
+      const over = () => (fate === "answers" ? worker.ended(id, end) : worker.close());
       const afterMs = fate === "answers" ? lateMs + 1 : 1;
       scheduler.after(afterMs, () => process.run("client", over));
     });
     worker.show({ name: "sim", loadsFor: [], writesFor: [namespace], flushesFor: [] });
-    this.close = () => process.run("client", () => worker.gone());
+    this.close = () => process.run("client", () => worker.close());
   }
 
   /** Whether the node's process has ended, and with it all writes. */

@@ -5,7 +5,7 @@ import { fromUtf8, utf8 } from "../../../src/base/bytes.js";
 import { after } from "../../../src/base/time.js";
 import type { Executed } from "../../../src/driver/shard/shard-call.js";
 import type { DataRequest } from "../../../src/model/data-request.js";
-import type { GivenTask, OriginWorkers } from "../../../src/service/origin/origin-workers.js";
+import type { AssignedTask, OriginWorkers } from "../../../src/service/origin/origin-workers.js";
 import type { RunningNode, SimNode } from "../../world/sim/sim-node.js";
 import { SimTable } from "../../world/sim/sim-table.js";
 import type { Directed } from "./directed.js";
@@ -139,7 +139,7 @@ class Shop {
         isDead = random.chance(this.lossChance);
         if (!isDead) run(() => link.ended(given.id, end));
         else {
-          run(() => link.gone());
+          run(() => link.close());
           scheduler.after(20, () => run(() => this.#join(workers, process)));
         }
       });
@@ -149,7 +149,7 @@ class Shop {
   }
 
   #perform(
-    given: GivenTask,
+    given: AssignedTask,
     done: (end: Parameters<ReturnType<OriginWorkers["join"]>["ended"]>[1]) => void,
   ): void {
     const { scheduler, random } = this.#stage.cluster;

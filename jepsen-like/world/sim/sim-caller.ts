@@ -84,7 +84,7 @@ export class SimCaller {
   #learn(node: NodeId): void {
     const { nodes, namespace, scheduler } = this.#options;
     const rate = nodes.get(node)?.running?.services.shards.loadRate(this, namespace);
-    this.pace.learn(node, rate ?? 0, scheduler.now);
+    this.pace.setRate(node, rate ?? 0, scheduler.now);
   }
 
   #answered(call: Call, { status, lease }: GetReply): void {

@@ -216,6 +216,6 @@ function staleEntry(
     const seconds = Math.max(revalidate || 0, value.revalidate ?? 0);
     return { value, lastModified: now - ageMs - (seconds + 1) * 1000 };
   }
-  const soon = { ...cacheControl, revalidate: 1 };
-  return { value, cacheControl: soon, lastModified: now - Math.max(ageMs, 2000) };
+  const expiring = { ...cacheControl, revalidate: 1 };
+  return { value, cacheControl: expiring, lastModified: now - Math.max(ageMs, 2000) };
 }

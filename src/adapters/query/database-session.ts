@@ -63,7 +63,7 @@ const query = `SELECT (${databaseIdQuery}) AS "id", pg_is_in_recovery()::text AS
 
 /** The refresh interval, and the retry delay after a failure. */
 const validMs = 10_000;
-const againMs = 1000;
+const retryMs = 1000;
 /** How long caching is disabled after connections are found to differ. */
 const mixedMs = 60_000;
 
@@ -153,7 +153,7 @@ export class DatabaseSession {
       this.#nextAt = now + validMs;
     } catch (error) {
       // Keep the previous state: it cannot change while the database is down.
-      this.#nextAt = performance.now() + againMs;
+      this.#nextAt = performance.now() + retryMs;
       if (this.#facts === undefined) {
         const reason = error instanceof Error ? error.message : String(error);
         this.#problem = {

@@ -42,7 +42,7 @@ export type GuardOptions = {
   readonly metrics: Metrics;
 };
 
-type Shown =
+type Presented =
   | { readonly kind: "token"; readonly token: string; readonly user: string | undefined }
   | { readonly kind: "certificate"; readonly of: CertifiedName };
 
@@ -51,18 +51,18 @@ export class Caller {
   /** The user's name, for the history; undefined means anonymous. */
   readonly name: string | undefined;
   /** Undefined if the caller is unrestricted, as when security is off. */
-  readonly shown: Shown | undefined;
+  readonly shown: Presented | undefined;
   /** The facts that the last check was based on. */
   users: Users | undefined;
   expiresAt = Number.POSITIVE_INFINITY;
-  who: Principal | CacheError | undefined;
+  principal: Principal | CacheError | undefined;
   /** The namespace that it was last allowed to read, and to write. */
   readable: string | undefined;
   writable: string | undefined;
 
-  constructor(name: string | undefined, shown: Shown | undefined) {
+  constructor(name: string | undefined, presented: Presented | undefined) {
     this.name = name;
-    this.shown = shown;
+    this.shown = presented;
   }
 }
 
@@ -89,7 +89,7 @@ export class Guard {
   readonly #options: GuardOptions;
   readonly #failed = new FailedLogins();
   /** Tokens that were accepted here. They work even while their address is blocked. */
-  readonly #proven = new Set<string>();
+  readonly #accepted = new Set<string>();
   /** Cached views, keyed by the roles that they derive from. */
   readonly #views = new WeakMap<object, Record<"see" | "read", NamespaceView | undefined>>();
   /** The users by the ids of their tokens, for one state of the users. */
@@ -122,26 +122,27 @@ export class Guard {
       return anonymous;
     }
     const id = token === undefined ? undefined : tokenIdOf(token);
-    const isKnown = id !== undefined && this.#proven.has(id);
+    const isKnown = id !== undefined && this.#accepted.has(id);
     if (token !== undefined && !isKnown && this.#failed.isBlocked(address, clock.now())) {
       this.#options.metrics.count("holdfast_logins_refused_total", 1, { reason: "too-many" });
       throw unauthenticated(`too many failed logins from ${address}; wait ten seconds and retry`);
     }
-    const shown: Shown | undefined =
+    const presented: Presented | undefined =
       token !== undefined
         ? { kind: "token", token, user }
         : certificate && { kind: "certificate", of: certificate };
     // Missing credentials do not count as a failed attempt: some protocols let callers sign in
     // later.
-    if (shown === undefined) {
+    if (presented === undefined) {
       throw unauthenticated(
         "authentication required: provide a token (HOLDFAST_TOKEN) or a client certificate",
       );
     }
-    const caller = new Caller(this.#nameOf(shown), shown);
-    const who = this.#check(caller);
-    if (who instanceof CacheError) throw this.#refused(address, shown.kind, who.message, token);
-    if (id !== undefined) this.#proven.add(id);
+    const caller = new Caller(this.#nameOf(presented), presented);
+    const principal = this.#check(caller);
+    if (principal instanceof CacheError)
+      throw this.#refused(address, presented.kind, principal.message, token);
+    if (id !== undefined) this.#accepted.add(id);
     return caller;
   }
 
@@ -152,13 +153,13 @@ export class Guard {
    */
   mayDo(caller: Caller, action: Action, namespace?: string): CacheError | undefined {
     if (caller.shown === undefined) return undefined;
-    const who = this.#check(caller);
-    if (who instanceof CacheError) return who;
+    const principal = this.#check(caller);
+    if (principal instanceof CacheError) return principal;
     if (namespace !== undefined) {
       if (action === "read" && caller.readable === namespace) return undefined;
       if (action === "write" && caller.writable === namespace) return undefined;
     }
-    const reason = denial(who, action, namespace);
+    const reason = denial(principal, action, namespace);
     if (reason !== undefined) return new CacheError("PERMISSION_DENIED", reason);
     if (action === "read") caller.readable = namespace;
     if (action === "write") caller.writable = namespace;
@@ -168,8 +169,8 @@ export class Guard {
   /** Whether a caller may do something. Unlike {@link mayDo} it builds no error. */
   allows(caller: Caller, action: Action, namespace?: string): boolean {
     if (caller.shown === undefined) return true;
-    const who = this.#check(caller);
-    return !(who instanceof CacheError) && denial(who, action, namespace) === undefined;
+    const principal = this.#check(caller);
+    return !(principal instanceof CacheError) && denial(principal, action, namespace) === undefined;
   }
 
   /**
@@ -202,12 +203,12 @@ export class Guard {
    */
   view(caller: Caller, action: "see" | "read"): NamespaceView | undefined {
     if (caller.shown === undefined) return undefined;
-    const who = this.#check(caller);
-    if (who instanceof CacheError) throw who;
-    const key = who.kind === "user" ? who.grants : who;
+    const principal = this.#check(caller);
+    if (principal instanceof CacheError) throw principal;
+    const key = principal.kind === "user" ? principal.grants : principal;
     let views = this.#views.get(key);
     if (views === undefined) {
-      views = { see: viewOf(who, "see"), read: viewOf(who, "read") };
+      views = { see: viewOf(principal, "see"), read: viewOf(principal, "read") };
       this.#views.set(key, views);
     }
     return views[action];
@@ -217,12 +218,12 @@ export class Guard {
   #check(caller: Caller): Principal | CacheError {
     const users = this.#options.users();
     const isFresh = caller.users === users && this.#options.clock.wall() < caller.expiresAt;
-    if (isFresh && caller.who !== undefined) return caller.who;
+    if (isFresh && caller.principal !== undefined) return caller.principal;
     caller.users = users;
     caller.readable = undefined;
     caller.writable = undefined;
-    caller.who = this.#principalOf(caller, users);
-    return caller.who;
+    caller.principal = this.#principalOf(caller, users);
+    return caller.principal;
   }
 
   #principalOf(caller: Caller, users: Users): Principal | CacheError {
@@ -249,16 +250,16 @@ export class Guard {
 
   #ownerOf(
     caller: Caller,
-    shown: Extract<Shown, { kind: "token" }>,
+    presented: Extract<Presented, { kind: "token" }>,
     users: Users,
   ): Principal | CacheError {
-    const id = tokenIdOf(shown.token);
+    const id = tokenIdOf(presented.token);
     const user = id === undefined ? undefined : this.#byToken(users).get(id);
     const record = user?.tokens.find((one) => one.id === id);
-    if (user === undefined || record === undefined || !isTokenOf(record, shown.token)) {
+    if (user === undefined || record === undefined || !isTokenOf(record, presented.token)) {
       return unauthenticated("the token is invalid or revoked");
     }
-    if (shown.user !== undefined && shown.user !== user.name) {
+    if (presented.user !== undefined && presented.user !== user.name) {
       return unauthenticated("the token is invalid or revoked");
     }
     caller.expiresAt = record.expiresAt ?? Number.POSITIVE_INFINITY;
@@ -270,9 +271,9 @@ export class Guard {
     return principalOf(user);
   }
 
-  #nameOf(shown: Shown): string | undefined {
-    if (shown.kind === "certificate") return shown.of.name;
-    return this.#byToken(this.#options.users()).get(tokenIdOf(shown.token) ?? "")?.name;
+  #nameOf(presented: Presented): string | undefined {
+    if (presented.kind === "certificate") return presented.of.name;
+    return this.#byToken(this.#options.users()).get(tokenIdOf(presented.token) ?? "")?.name;
   }
 
   #byToken(users: Users): ReadonlyMap<string, User> {

@@ -15,7 +15,7 @@ import { actionOf, readFields, requireAllowed, targetOf } from "./actions.js";
 import { LivePage } from "./live-page.js";
 import { memoryView } from "./memory-view.js";
 import { pageFile, pagePaths } from "./page-files.js";
-import { connectionOf, pageHeaders, strangerOf, type Visit } from "./site.js";
+import { connectionOf, crossSiteProblem, pageHeaders, type SiteRequest } from "./site.js";
 import type { ConsoleSource } from "./source.js";
 import { type Viewer, viewerOf } from "./viewer.js";
 
@@ -59,12 +59,12 @@ export class Console {
   /** Handles a request for one of {@link consoleRoutes}. */
   async answer(request: IncomingMessage, response: ServerResponse, path: string): Promise<void> {
     const { headers, socket, method } = request;
-    const visit: Visit = { headers, ...connectionOf(socket), nodes: this.#source.nodes() };
+    const visit: SiteRequest = { headers, ...connectionOf(socket), nodes: this.#source.nodes() };
     if (pagePaths.includes(path)) {
       sendFile(request, response, path, visit);
       return;
     }
-    const refusal = strangerOf(visit, method === "POST");
+    const refusal = crossSiteProblem(visit, method === "POST");
     if (refusal !== undefined) {
       refuse(response, new CacheError("PERMISSION_DENIED", refusal));
       return;
@@ -166,7 +166,7 @@ function sendFile(
   { method, headers }: IncomingMessage,
   response: ServerResponse,
   path: string,
-  { nodes, isSecure }: Visit,
+  { nodes, isSecure }: SiteRequest,
 ): void {
   const file = pageFile(path);
   if (method !== "GET" && method !== "HEAD") {

@@ -8,7 +8,7 @@ import type { Viewer } from "./viewer.js";
 import { settingViews } from "./views.js";
 
 /** The keepalive interval. */
-const signMs = 500;
+const keepaliveMs = 500;
 
 export class LivePage {
   readonly #response: ServerResponse;
@@ -27,11 +27,11 @@ export class LivePage {
     this.#source = source;
     this.#viewer = viewer;
     const unwatch = source.watch(() => this.#update());
-    const signs = setInterval(() => {
+    const keepalives = setInterval(() => {
       if (!response.writableNeedDrain) response.write(": here\n\n");
-    }, signMs);
+    }, keepaliveMs);
     response.on("close", () => {
-      clearInterval(signs);
+      clearInterval(keepalives);
       unwatch();
     });
     this.#update();

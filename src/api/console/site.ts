@@ -7,7 +7,7 @@ import type { Socket } from "node:net";
 import { TLSSocket } from "node:tls";
 
 /** The address fields of a node's record. */
-export type Reached = { readonly address: string; readonly httpAddress: string };
+export type NodeAddresses = { readonly address: string; readonly httpAddress: string };
 
 const anyAddress = /^(?:0\.0\.0\.0|\[[0:]+\])$/;
 const ipAddress = /^(?:\d{1,3}(?:\.\d{1,3}){3}|\[[0-9a-f:.]+\])$/i;
@@ -22,49 +22,52 @@ const thisMachine = /^(?:localhost|127(?:\.\d{1,3}){3}|\[::1\])$/;
 const originsMax = 64;
 
 /** The browser URL of a node's console; empty if it has none. */
-export function consoleUrl({ address, httpAddress }: Reached, isSecure: boolean): string {
+export function consoleUrl({ address, httpAddress }: NodeAddresses, isSecure: boolean): string {
   if (httpAddress === "") return "";
   const [host, port] = partsOf(httpAddress);
   const reached = anyAddress.test(host) ? partsOf(address)[0] : host;
   return `${isSecure ? "https" : "http"}://${reached}:${port}`;
 }
 
-export type Visit = {
+export type SiteRequest = {
   readonly headers: IncomingHttpHeaders;
   /** Whether the browser has checked the node's certificate, and with it the host. */
   readonly isSecure: boolean;
   /** Whether only this machine can connect to the address that was called. */
   readonly isLocal: boolean;
-  readonly nodes: readonly Reached[];
+  readonly nodes: readonly NodeAddresses[];
 };
 
 /** The request properties that come from its connection. */
-export function connectionOf(socket: Socket): Pick<Visit, "isSecure" | "isLocal"> {
+export function connectionOf(socket: Socket): Pick<SiteRequest, "isSecure" | "isLocal"> {
   const isLocal = /^(?:::ffff:)?127\.|^::1$/.test(socket.localAddress ?? "");
   return { isSecure: socket instanceof TLSSocket, isLocal };
 }
 
 /**
  * Why a request is refused, or undefined when it is not.
- * @param mustName whether the request must state its origin, as browsers do for mutations
+ * @param requiresOrigin whether the request must state its origin, as browsers do for mutations
  */
-export function strangerOf(visit: Visit, mustName: boolean): string | undefined {
-  const { host = "", origin, "sec-fetch-site": site } = visit.headers;
-  if (!visit.isSecure && !isOwnHost(host, visit)) {
+export function crossSiteProblem(
+  request: SiteRequest,
+  requiresOrigin: boolean,
+): string | undefined {
+  const { host = "", origin, "sec-fetch-site": site } = request.headers;
+  if (!request.isSecure && !isOwnHost(host, request)) {
     return `Host header "${host.slice(0, 100)}" is not allowed; use a node's address or localhost`;
   }
   if (origin === undefined) {
-    const isOurs = site === undefined || site === "same-origin" || site === "none";
-    return mustName || !isOurs ? "cross-site requests are not allowed" : undefined;
+    const isSameOrigin = site === undefined || site === "same-origin" || site === "none";
+    return requiresOrigin || !isSameOrigin ? "cross-site requests are not allowed" : undefined;
   }
-  return isOwnOrigin(origin, visit) ? undefined : "cross-site requests are not allowed";
+  return isOwnOrigin(origin, request) ? undefined : "cross-site requests are not allowed";
 }
 
 /**
  * A third party's host name may also resolve to this node. Without TLS, only IP addresses,
  * unregistrable names and the nodes' configured names are therefore accepted.
  */
-function isOwnHost(host: string, { nodes, isLocal }: Visit): boolean {
+function isOwnHost(host: string, { nodes, isLocal }: SiteRequest): boolean {
   const [name] = partsOf(host.toLowerCase());
   if (ipAddress.test(name) || name === "localhost" || name.endsWith(".localhost")) return true;
   if (!isLocal && privateName.test(name)) return true;
@@ -73,7 +76,7 @@ function isOwnHost(host: string, { nodes, isLocal }: Visit): boolean {
   );
 }
 
-function isOwnOrigin(origin: string, { headers, isSecure, nodes }: Visit): boolean {
+function isOwnOrigin(origin: string, { headers, isSecure, nodes }: SiteRequest): boolean {
   const scheme = isSecure ? "https" : "http";
   if (origin === `${scheme}://${headers.host}`) return true;
   // A reverse proxy changes the host or scheme. Pages cannot set this header, and browsers send it
@@ -97,7 +100,10 @@ function partsOf(address: string): [host: string, port: string] {
 }
 
 /** The headers of the page: it may load its own files only, and talk to this cluster only. */
-export function pageHeaders(nodes: readonly Reached[], isSecure: boolean): Record<string, string> {
+export function pageHeaders(
+  nodes: readonly NodeAddresses[],
+  isSecure: boolean,
+): Record<string, string> {
   const urls = nodes.map((node) => consoleUrl(node, isSecure)).filter((url) => url !== "");
   const reached = ["'self'", ...new Set(urls.slice(0, originsMax))].join(" ");
   const policy = [

@@ -13,7 +13,7 @@ import { type AdminBackend, nodeStateCommand } from "../grpc/admin/admin-handler
 import { nodeStateNumber } from "../grpc/topology-messages.js";
 import type { KeyBrowser } from "./key-browser.js";
 import type { RedisActivity } from "./redis-activity.js";
-import { consoleUrl, type Reached } from "./site.js";
+import { consoleUrl, type NodeAddresses } from "./site.js";
 import type { Action, ClientsView, ItemAction, Views } from "./view.js";
 import type { Viewer } from "./viewer.js";
 import {
@@ -33,7 +33,7 @@ export type ConsoleSource = {
   readonly keys: Pick<KeyBrowser, "search" | "item">;
   clients(viewer: Viewer): Promise<ClientsView>;
   /** All nodes that a page may reconnect to. */
-  nodes(): readonly Reached[];
+  nodes(): readonly NodeAddresses[];
   /**
    * Watches the cluster, calling `listener` about once a second. Returns a function that stops it.
    */
@@ -45,7 +45,7 @@ export type ConsoleSource = {
   views(viewer: Viewer, revision: number): Partial<Views> & { readonly revision: number };
   act(action: Action, viewer: Viewer, respond: (error: CacheError | undefined) => void): void;
   /** The full report, regardless of the viewer. */
-  memory(question: MemoryRequest, respond: (report: MemoryReport | CacheError) => void): void;
+  memory(query: MemoryRequest, respond: (report: MemoryReport | CacheError) => void): void;
 };
 
 /** Milliseconds for an action. */
@@ -66,8 +66,8 @@ export class NodeConsole implements ConsoleSource {
   readonly release: string;
   readonly keys: KeyBrowser;
   readonly #parts: Parts;
-  readonly #shards = remembered(shardViews);
-  readonly #events = remembered(eventViews);
+  readonly #shards = memoize(shardViews);
+  readonly #events = memoize(eventViews);
 
   constructor(parts: Parts) {
     this.self = parts.backend.self;
@@ -76,7 +76,7 @@ export class NodeConsole implements ConsoleSource {
     this.#parts = parts;
   }
 
-  nodes(): readonly Reached[] {
+  nodes(): readonly NodeAddresses[] {
     return [...this.#parts.backend.state().nodes.values()].filter(({ state }) => state !== "GONE");
   }
 
@@ -113,13 +113,13 @@ export class NodeConsole implements ConsoleSource {
     const { clock } = this.#parts;
     const deadline = after(clock.now(), actionMs);
     const { requestId } = action;
-    const terms = { requestId, basisIndex: 0, deadline, by: viewer.name };
-    this.#perform(action, terms, (changed) => respond(changed.ok ? undefined : changed.error));
+    const options = { requestId, basisIndex: 0, deadline, by: viewer.name };
+    this.#perform(action, options, (changed) => respond(changed.ok ? undefined : changed.error));
   }
 
-  memory(question: MemoryRequest, respond: (report: MemoryReport | CacheError) => void): void {
+  memory(query: MemoryRequest, respond: (report: MemoryReport | CacheError) => void): void {
     const { backend, clock } = this.#parts;
-    backend.memory.ask(question, after(clock.now(), actionMs), respond);
+    backend.memory.ask(query, after(clock.now(), actionMs), respond);
   }
 
   clients(viewer: Viewer): Promise<ClientsView> {
@@ -128,23 +128,23 @@ export class NodeConsole implements ConsoleSource {
 
   #perform(
     action: Exclude<Action, ItemAction>,
-    terms: ChangeTerms,
+    options: ChangeTerms,
     respond: (changed: Changed) => void,
   ): void {
     const { admin, resharding } = this.#parts.backend;
     const reason = "requested in the console";
     switch (action.kind) {
       case "fail-over":
-        admin.failoverShard({ shard: action.shard, to: action.to, reason }, terms, respond);
+        admin.failoverShard({ shard: action.shard, to: action.to, reason }, options, respond);
         return;
       case "drain":
-        resharding.drainNode({ node: action.node, reason }, terms, respond);
+        resharding.drainNode({ node: action.node, reason }, options, respond);
         return;
       case "undrain":
-        admin.read(terms.deadline, (state, asOf) => {
+        admin.read(options.deadline, (state, asOf) => {
           const request = { node: action.node, state: nodeStateNumber("ACTIVE"), reason };
           try {
-            admin.change(nodeStateCommand(request, state), terms, respond);
+            admin.change(nodeStateCommand(request, state), options, respond);
           } catch (error) {
             if (!(error instanceof CacheError)) throw error;
             respond({ ok: false, error: refusalAsOf(error, asOf) });
@@ -153,20 +153,20 @@ export class NodeConsole implements ConsoleSource {
         return;
       case "move-memory": {
         const { kind, from, to, bytes } = action;
-        admin.change({ kind, from, to, bytes, expectVersions: [], reason }, terms, respond);
+        admin.change({ kind, from, to, bytes, expectVersions: [], reason }, options, respond);
         return;
       }
       case "set-policy": {
         const { namespace: name, config, version: expectVersion } = action;
         const request = { name, config, expectVersion };
-        admin.setNamespace(request, { ...terms, dryRun: action.isTrial }, respond);
+        admin.setNamespace(request, { ...options, dryRun: action.isTrial }, respond);
       }
     }
   }
 }
 
 /** Memoizes a view until one of the keys changes. */
-function remembered<From, View>(make: (from: From) => View) {
+function memoize<From, View>(make: (from: From) => View) {
   let keys: readonly unknown[] = [];
   let view: View | undefined;
   return (now: readonly unknown[], from: From): View => {

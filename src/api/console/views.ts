@@ -7,7 +7,7 @@ import { settingRows } from "../../model/namespace-config.js";
 import { configTexts } from "../../model/namespace-schema.js";
 import { sameMember } from "../../model/shard-map.js";
 import type { StatusReport } from "../../service/admin/admin-service.js";
-import type { Watched } from "../../service/admin/cluster-watch.js";
+import type { WatchedState } from "../../service/admin/cluster-watch.js";
 import { healthFacts } from "../../service/admin/health-facts.js";
 import type { HotKeyReport } from "../../service/admin/hot-key-reports.js";
 import type { TrafficPoint } from "../../service/traffic/cluster-traffic.js";
@@ -87,7 +87,7 @@ export function shardViews({ state, serving }: StatusReport): ShardView[] {
 
 /** @param wall the wall clock in milliseconds */
 export function trafficView(
-  { traffic }: Pick<Watched, "traffic">,
+  { traffic }: Pick<WatchedState, "traffic">,
   { revision, wall }: { readonly revision: number; readonly wall: number },
   isSeen: (namespace: string) => boolean,
 ): TrafficView {
@@ -128,7 +128,7 @@ export const settingViews: readonly SettingView[] = settingRows.map(([, setting]
   return { name, help, words };
 });
 
-export function operationViews({ reports }: Watched, state: ControlState): OperationView[] {
+export function operationViews({ reports }: WatchedState, state: ControlState): OperationView[] {
   if (state.underWay.size === 0) return [];
   const all = operationMessages({ ids: [], ended: false }, state, reports);
   return all.slice(0, operationsMax).map(({ id, kind, shard, from, to, node, step, progress }) => {
@@ -140,9 +140,9 @@ export function operationViews({ reports }: Watched, state: ControlState): Opera
       drain: `Draining ${node}`,
       rebalance: "Rebalancing",
     };
-    const isTogether = kind === "drain" || kind === "rebalance";
+    const isComposite = kind === "drain" || kind === "rebalance";
     const { moves, movesTotal, bytes, bytesTotal } = progress ?? {};
-    const [done, total] = isTogether
+    const [done, total] = isComposite
       ? [moves ?? 0, movesTotal ?? 0]
       : [bytes ?? 0, bytesTotal ?? 0];
     return {
@@ -150,7 +150,7 @@ export function operationViews({ reports }: Watched, state: ControlState): Opera
       title: titles[kind ?? ""] ?? `${kind}`,
       step: step ?? "",
       progress: total > 0 ? done / total : null,
-      detail: isTogether ? `${done} of ${total} shards moved` : "",
+      detail: isComposite ? `${done} of ${total} shards moved` : "",
     };
   });
 }
@@ -195,17 +195,17 @@ function lossText(loss: LossRecord): string {
   if (staleIn !== undefined) {
     return `A long outage left ${lostCount} items stale in namespaces: ${staleIn.join(", ")}.`;
   }
-  const whose = from === undefined ? "the former primary" : `former primary ${from.node}`;
+  const owner = from === undefined ? "the former primary" : `former primary ${from.node}`;
   if (clean) return "No writes were lost: the new primary was fully in sync.";
   if (keptThrough === 0)
     return "All items were lost: no replica survived; the shard started empty.";
   if (lostCount === "unknown") {
     const later = `The count is known only if it rejoins with its data intact.`;
-    return `Recent writes that ${whose} had not replicated may be lost. ${later}`;
+    return `Recent writes that ${owner} had not replicated may be lost. ${later}`;
   }
-  if (lostCount === 0) return `No writes were lost: ${whose} had replicated all of them.`;
+  if (lostCount === 0) return `No writes were lost: ${owner} had replicated all of them.`;
   const what = lostCount === 1 ? "One write" : `${lostCount} writes`;
-  return `${what} that ${whose} had not replicated ${lostCount === 1 ? "was" : "were"} lost.`;
+  return `${what} that ${owner} had not replicated ${lostCount === 1 ? "was" : "were"} lost.`;
 }
 
 export function hotKeyView(one: HotKeyReport): HotKeyView {

@@ -21,14 +21,14 @@ export type AccessRule = Permission & {
 };
 
 type Named = { readonly name: string };
-type Spaced = { readonly namespace: string };
+type Namespaced = { readonly namespace: string };
 
 const open: AccessRule = { scope: "node", action: "none" };
 const cluster = (action: Action): AccessRule => ({ scope: "cluster", action });
 const item = (action: Action): AccessRule => ({
   scope: "namespace",
   action,
-  needs: ({ namespace }: Spaced) => ({ action, namespace }),
+  needs: ({ namespace }: Namespaced) => ({ action, namespace }),
 });
 const settings = (action: Action): AccessRule => ({
   scope: "namespace",
@@ -44,7 +44,7 @@ type Worker = Readonly<Record<"flushesFor" | "loadsFor" | "writesFor", readonly 
 
 type Lists = {
   readonly namespaces?: readonly Named[];
-  readonly stats?: readonly Spaced[];
+  readonly stats?: readonly Namespaced[];
 };
 
 /** The rule for lists of namespaces or of per-namespace rows. */
@@ -67,7 +67,7 @@ const items: Readonly<Record<string, AccessRule>> = {
   Get: {
     ...item("read"),
     // A load lease blocks other loaders, and lets its holder write the value.
-    needs: ({ namespace, lease }: Spaced & { readonly lease: number }) => {
+    needs: ({ namespace, lease }: Namespaced & { readonly lease: number }) => {
       return { action: lease === 0 ? "read" : "write", namespace };
     },
   },
@@ -90,7 +90,7 @@ const invalidations: Readonly<Record<string, AccessRule>> = {
   LinkHeartbeat: parts("write"),
   Trace: {
     ...cluster("see"),
-    hides: (response: Spaced, seen) => {
+    hides: (response: Namespaced, seen) => {
       if (seen.has(response.namespace)) return response;
       throw new CacheError(
         "NOT_FOUND",
@@ -133,7 +133,7 @@ const admin: Readonly<Record<string, AccessRule>> = {
   ExportShard: parts("read"),
   ListHotKeys: {
     ...cluster("see"),
-    hidesItems: (response: { readonly keys: readonly Spaced[] }, read) => {
+    hidesItems: (response: { readonly keys: readonly Namespaced[] }, read) => {
       return { ...response, keys: response.keys.filter(({ namespace }) => read.has(namespace)) };
     },
   },

@@ -68,12 +68,12 @@ export function guarded(
     const handler = handlers[name] ?? handlers[originalName];
     if (handler === undefined) return [];
     const bound = (handler as CallableFunction).bind(handlers) as typeof handler;
-    return [[name, behind(guard, rule, bound, responseStream)] as const];
+    return [[name, guardHandler(guard, rule, bound, responseStream)] as const];
   });
   return Object.fromEntries(entries);
 }
 
-function behind(
+function guardHandler(
   guard: AccessGuard,
   rule: AccessRule,
   handler: UntypedServiceImplementation[string],
@@ -87,8 +87,12 @@ function behind(
       const { request } = call as AnyCall;
       const caller = admitBy(guard, rule, () => credentialsOf(call as AnyCall), request);
       (call as Admitted)[admitted] = caller;
-      response = hiding(response, rule.hides, rule.hides && guard.view(caller, "see"));
-      response = hiding(response, rule.hidesItems, rule.hidesItems && guard.view(caller, "read"));
+      response = filterResponse(response, rule.hides, rule.hides && guard.view(caller, "see"));
+      response = filterResponse(
+        response,
+        rule.hidesItems,
+        rule.hidesItems && guard.view(caller, "read"),
+      );
     } catch (error) {
       const refusal = errorStatus(asCacheError(error));
       if (isStream || send === undefined) (call as AnyCall).emit("error", refusal);
@@ -117,7 +121,7 @@ function admitBy(
 }
 
 /** @param view the namespaces that the caller may see; undefined means all */
-function hiding(
+function filterResponse(
   send: sendUnaryData<unknown> | undefined,
   hide: ((response: never, view: NamespaceView) => unknown) | undefined,
   view: NamespaceView | undefined,

@@ -16,7 +16,7 @@ import { namespaceName } from "./request-fields.js";
 import { type CallContext, reported } from "./unary.js";
 
 type Call = ServerDuplexStream<cache.v1.ImportChunk, cache.v1.ImportChunk.$Properties>;
-type Opening = Pick<cache.v1.ImportChunk, "namespace" | "term" | "configVersion">;
+type StreamHeader = Pick<cache.v1.ImportChunk, "namespace" | "term" | "configVersion">;
 
 export type ImportBackend = {
   readonly gate: ImportGate;
@@ -28,7 +28,7 @@ const path = "/cache.v1.OriginService/Import";
 export class ImportStreams {
   readonly #context: CallContext;
   readonly #backend: ImportBackend;
-  readonly #calls = new Map<Call, Opening>();
+  readonly #calls = new Map<Call, StreamHeader>();
 
   constructor(context: CallContext, backend: ImportBackend) {
     this.#context = context;
@@ -45,7 +45,7 @@ export class ImportStreams {
     for (const event of ["cancelled", "close", "error"]) {
       call.on(event, () => this.#calls.delete(call));
     }
-    call.once("data", (opening: Opening) => {
+    call.once("data", (opening: StreamHeader) => {
       call.pause();
       this.#open(call, opening).catch((error: unknown) => {
         call.emit("error", errorStatus(reported(this.#context, path, error)));
@@ -59,7 +59,7 @@ export class ImportStreams {
       refuse(call, "SHUTTING_DOWN", "this node is shutting down");
   }
 
-  async #open(call: Call, opening: Opening): Promise<void> {
+  async #open(call: Call, opening: StreamHeader): Promise<void> {
     const { guard, clock } = this.#context;
     const namespace = namespaceName(opening.namespace);
     const caller = callerOf(call);
@@ -81,8 +81,8 @@ export class ImportStreams {
     const isImporter = opening.term > 0;
     // An importer waits for each key's reply before sending more for that key, and ordering its
     // transactions would cost a round trip to the replicas for each.
-    const terms = { rateLimiter: undefined, isBrief: false, isUnordered: true };
-    const visitor = { caller, namespace, isImporter, ...terms };
+    const options = { rateLimiter: undefined, isBrief: false, isUnordered: true };
+    const visitor = { caller, namespace, isImporter, ...options };
     call.write({});
     if (this.#backend.redis.open(wireOf(call), "import", visitor) === undefined) {
       throw new CacheError(
@@ -95,7 +95,7 @@ export class ImportStreams {
   /**
    * Closes the streams of earlier importers. @throws {CacheError} CONFLICT if this one is outdated
    */
-  #fence({ namespace, term }: Opening): void {
+  #fence({ namespace, term }: StreamHeader): void {
     const text = `another importer has taken over namespace ${namespace}`;
     for (const [call, other] of this.#calls) {
       if (other.namespace !== namespace || other.term === 0 || term === 0) continue;

@@ -13,7 +13,7 @@ import { refusal } from "./request-fields.js";
 import { type CallContext, unary } from "./unary.js";
 
 /** Milliseconds after which the status of links omits an unresponsive node. */
-const askLinksMs = 1000;
+const linkStatusMs = 1000;
 
 export function linkHandlers(
   context: CallContext,
@@ -26,7 +26,7 @@ export function linkHandlers(
       context,
       (_request, deadline, reply, caller) => {
         const seen = guard.view(caller, "see");
-        outgoing.everywhere(earlier(deadline, after(clock.now(), askLinksMs)), (all) => {
+        outgoing.clusterStatus(earlier(deadline, after(clock.now(), linkStatusMs)), (all) => {
           const incoming = incomingLinks.list().map((link) => {
             const ages = Object.entries(link.caughtUpMs).filter(
               ([name]) => seen?.has(name) ?? true,

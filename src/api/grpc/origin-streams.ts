@@ -9,7 +9,7 @@ import type { FlushRow } from "../../model/flush.js";
 import { limits } from "../../model/limits.js";
 import type { ShardMap } from "../../model/shard-map.js";
 import type { CacheService } from "../../service/cache-service.js";
-import type { GivenTask, OriginWorkers, TaskEnd } from "../../service/origin/origin-workers.js";
+import type { AssignedTask, OriginWorkers, TaskEnd } from "../../service/origin/origin-workers.js";
 import { type RefusedItems, settleRefused } from "../../service/origin/refused-items.js";
 import { sampleKeys } from "../../service/origin/sample-keys.js";
 import { errorStatus } from "./error-status.js";
@@ -83,7 +83,7 @@ export class OriginStreams {
         ({ namespace, sample }, deadline, reply) => {
           inRange("sample", sample, 1, limits.inspectedItemsMax);
           const target = { namespace: namespaceName(namespace), deadline };
-          workers.ask({ kind: "inspect", sample }, target, (end) => {
+          workers.submit({ kind: "inspect", sample }, target, (end) => {
             if (end.kind === "inspection") reply.ok({ ...end, wrongKeys: [...end.wrongKeys] });
             else reply.fail(end.kind === "failed" ? end.error : malformed());
           });
@@ -115,12 +115,12 @@ export class OriginStreams {
 
   #accept(call: Call): void {
     const link = this.#backend.workers.join((task) => void call.write(taskMessage(task)));
-    const gone = (): void => {
+    const onClose = (): void => {
       this.#calls.delete(call);
-      link.gone();
+      link.close();
     };
     const fail = (error: unknown): void => {
-      gone();
+      onClose();
       call.emit("error", errorStatus(reported(this.#context, path, error)));
     };
     let accepted: cache.v1.OriginWorker | undefined;
@@ -131,9 +131,9 @@ export class OriginStreams {
         fail(error);
       }
     });
-    for (const event of ["cancelled", "close", "error"]) call.on(event, gone);
+    for (const event of ["cancelled", "close", "error"]) call.on(event, onClose);
     call.on("end", () => {
-      gone();
+      onClose();
       call.end();
     });
     call.on("data", ({ worker, result }: cache.v1.WorkerMessage) => {
@@ -162,7 +162,12 @@ function respondWith(
   };
 }
 
-function taskMessage({ id, namespace, task, waitMs }: GivenTask): cache.v1.OriginTask.$Properties {
+function taskMessage({
+  id,
+  namespace,
+  task,
+  waitMs,
+}: AssignedTask): cache.v1.OriginTask.$Properties {
   const given = { id, namespace, deadlineMs: waitMs };
   switch (task.kind) {
     case "load":

@@ -23,7 +23,7 @@ export class ReadYourWritesTable {
     const existing = this.#entries.get(peer);
     if (existing !== undefined && now < after(existing.usedAt, refreshMs))
       return existing.readYourWrites;
-    if (existing === undefined && this.#entries.size >= connectionsMax && !this.#forgetOne(now)) {
+    if (existing === undefined && this.#entries.size >= connectionsMax && !this.#evictOne(now)) {
       return undefined;
     }
     const entry = existing ?? { readYourWrites: new ReadYourWrites(), usedAt: now };
@@ -33,7 +33,7 @@ export class ReadYourWritesTable {
     return entry.readYourWrites;
   }
 
-  #forgetOne(now: Instant): boolean {
+  #evictOne(now: Instant): boolean {
     const [oldest] = this.#entries;
     if (oldest === undefined || now < after(oldest[1].usedAt, idleMsMax)) return false;
     return this.#entries.delete(oldest[0]);

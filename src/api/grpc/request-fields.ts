@@ -22,7 +22,7 @@ export function refusal(text: string, code: ErrorCode = "INVALID_ARGUMENT"): Cac
 }
 
 /** @throws {CacheError} UNIMPLEMENTED naming the field */
-export function notYet(field: string): never {
+export function throwUnimplemented(field: string): never {
   throw refusal(`${field} is not supported by this version`, "UNIMPLEMENTED");
 }
 

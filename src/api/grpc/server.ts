@@ -49,7 +49,11 @@ export type GrpcServerOptions = {
 };
 
 /** A server whose services are all behind the guard. */
-function behind(server: Server, guard: AccessGuard, relay: NodeRelay): Pick<Server, "addService"> {
+function guardServer(
+  server: Server,
+  guard: AccessGuard,
+  relay: NodeRelay,
+): Pick<Server, "addService"> {
   return {
     addService: (definition, handlers) =>
       server.addService(definition, guarded(guard, definition, relay.around(definition, handlers))),
@@ -113,7 +117,7 @@ export class GrpcServer {
     this.#imports = new ImportStreams(context, options.imports);
     this.#server = new Server(serverOptions);
     this.#relay = new NodeRelay(options.relay);
-    const server = behind(this.#server, context.guard, this.#relay);
+    const server = guardServer(this.#server, context.guard, this.#relay);
     const single = { ...options.cache, cache: services.cacheFor("grpc"), invalidations };
     const serveRequests: StreamHandler = (stream, caller) =>
       this.#requestStreams.accept(stream, caller);
@@ -155,8 +159,8 @@ export class GrpcServer {
       [sessionMethod.path, serveRequests],
       [exchangeMethod.path, servePeer],
     ]);
-    const terms = { guard: context.guard, clusterId: options.relay.clusterId };
-    this.#frames = new FrameListener({ ...terms, handlers, frameBytesMax: receivedBytesMax });
+    const callOptions = { guard: context.guard, clusterId: options.relay.clusterId };
+    this.#frames = new FrameListener({ ...callOptions, handlers, frameBytesMax: receivedBytesMax });
     // Connections are secure before gRPC sees them, so it needs no credentials of its own.
     const injector = this.#server.createConnectionInjector(ServerCredentials.createInsecure());
     this.#port = new SharedPort({

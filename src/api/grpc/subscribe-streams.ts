@@ -8,7 +8,7 @@ import { invalidationServiceDefinition } from "../../gen/services.js";
 import type { NamespaceView } from "../../model/access.js";
 import { epoch, sequence, shardId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
-import type { Forget, ShardUpdate } from "../../service/invalidation/shard-updates.js";
+import type { InvalidationEvent, ShardUpdate } from "../../service/invalidation/shard-updates.js";
 import type { Notification, ReadPosition } from "../../service/invalidation/subscription.js";
 import type { Subscribed, Subscriptions } from "../../service/invalidation/subscriptions.js";
 import { errorStatus } from "./error-status.js";
@@ -44,7 +44,8 @@ export class SubscribeStreams {
   readonly #context: CallContext;
   readonly #subscriptions: Pick<Subscriptions, "open">;
   /**
-   * Cached filters for callers with limited roles. A user's streams share them, and thus log reads.
+   * Cached filters for callers with limited roles. Streams with the same filter object also share
+   * their log reads.
    */
   readonly #limited = new WeakMap<NamespaceView, Map<string, NamespaceView>>();
   /** The function that ends each stream's subscription. */
@@ -60,17 +61,17 @@ export class SubscribeStreams {
     const caller = callerOf(call);
     let subscribed: Subscribed | undefined;
     let view: NamespaceView | undefined;
-    const gone = (): void => {
+    const onClose = (): void => {
       this.#calls.delete(call);
       subscribed?.close();
     };
-    this.#calls.set(call, gone);
-    call.on("cancelled", gone);
-    call.on("close", gone);
-    call.on("error", gone);
+    this.#calls.set(call, onClose);
+    call.on("cancelled", onClose);
+    call.on("close", onClose);
+    call.on("error", onClose);
     call.on("drain", () => subscribed?.drained());
     const fail = (error: unknown): void => {
-      gone();
+      onClose();
       call.emit("error", errorStatus(reported(this.#context, path, error)));
     };
     /**
@@ -80,7 +81,7 @@ export class SubscribeStreams {
     const send = (notification: Notification): boolean => {
       try {
         if (guard.view(caller, "read") === view) return call.write(bytesOf(notification));
-        gone();
+        onClose();
         call.end();
       } catch (error) {
         fail(error);
@@ -218,7 +219,7 @@ function updateMessage(update: ShardUpdate): cache.v1.ShardNews.$Properties {
   return { shard, epoch: of, sequence: at, events: events.map(eventMessage), gap, ended, ...range };
 }
 
-function eventMessage(event: Forget): cache.v1.ShardNews.Event.$Shape {
+function eventMessage(event: InvalidationEvent): cache.v1.ShardNews.Event.$Shape {
   const { sequence: at } = event;
   if (event.kind === "lost") return { target: "lostAfter", lostAfter: event.after, sequence: at };
   const { namespace, soft = false, gap = false } = event;

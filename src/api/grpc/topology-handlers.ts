@@ -63,12 +63,12 @@ export function topologyHandlers(
         seen: () => context.guard.view(caller, "see"),
       });
       watchers.add(watcher);
-      const gone = (): void => {
+      const onClose = (): void => {
         watchers.delete(watcher);
       };
-      call.on("cancelled", gone);
-      call.on("close", gone);
-      call.on("error", gone);
+      call.on("cancelled", onClose);
+      call.on("close", onClose);
+      call.on("error", onClose);
       watcher.offer(current());
     }),
   };

@@ -9,7 +9,7 @@ export type Arg = string | Uint8Array;
 /** The response format: a single result, a pipeline's list, a transaction's list, or a stream. */
 export type ResponseForm = "one" | "pipeline" | "multi-exec" | "stream";
 
-export type Asked = {
+export type ParsedCommands = {
   readonly form: ResponseForm;
   readonly commands: readonly (readonly Arg[])[];
   /** The number of a database; undefined means 0. */
@@ -68,7 +68,7 @@ export async function readCommands(
   { path, query, database }: Url,
   body: Buffer | undefined,
   wantsStream: boolean,
-): Promise<Asked> {
+): Promise<ParsedCommands> {
   const [first] = path;
   const name = first === undefined ? "" : nameOf(first);
   const isList = path.length === 1 && (name === "pipeline" || name === "multi-exec");

@@ -20,9 +20,9 @@ export type ResponseOptions = {
 };
 
 /** The number of body characters to buffer, so that the headers can describe the whole body. */
-const pieceLength = 256 * 1024;
+const chunkLength = 256 * 1024;
 /** The keepalive interval, without which proxies would close an idle stream. */
-const signMs = 15_000;
+const keepaliveMs = 15_000;
 const noHeaders = {};
 const cutShort = '{"error":"ERR the node closed the request before responding"}';
 const rawType = { "content-type": "application/octet-stream" };
@@ -83,7 +83,7 @@ export class CommandResponse extends EventEmitter implements Wire {
       else if (isRaw) this.#countRaw(token);
       else this.#add(token);
     }
-    if (!this.destroyed && this.#text.length + this.#rawLength > pieceLength) {
+    if (!this.destroyed && this.#text.length + this.#rawLength > chunkLength) {
       if (!response.headersSent) this.#writeHead(200, isRaw ? rawType : noHeaders);
       response.write(isRaw ? Buffer.concat(this.#raw) : this.#text);
       [this.#text, this.#raw, this.#rawLength] = ["", [], 0];
@@ -181,7 +181,7 @@ export class CommandResponse extends EventEmitter implements Wire {
     this.#writeHead(200, { "content-type": "text/event-stream" });
     this.#keepaliveTimer = setInterval(() => {
       if (!response.writableNeedDrain) response.write(": here\n\n");
-    }, signMs);
+    }, keepaliveMs);
   }
 
   /** Forwards a message as the comma-separated elements of the reply. */

@@ -10,15 +10,15 @@ import { callerOfRequest } from "../admission/caller.js";
 import type { AccessGuard, Caller } from "../admission/guard.js";
 import type { RateLimiters } from "../admission/rate-limiter.js";
 import type { RequestQueue } from "../admission/request-queue.js";
-import { connectionOf, type Reached, strangerOf } from "../console/site.js";
+import { connectionOf, crossSiteProblem, type NodeAddresses } from "../console/site.js";
 import type { ApiCalls } from "../grpc/api-calls.js";
 import { errorOf } from "../resp/data.js";
 import type { Database } from "../resp/databases.js";
 import type { RedisListener } from "../resp/listener.js";
 import {
-  type Asked,
   areSheddable,
   encodedParts,
+  type ParsedCommands,
   readCommands,
   readUrl,
   selectsIn,
@@ -34,7 +34,7 @@ export type RestApiOptions = {
   readonly queue: RequestQueue;
   readonly calls: Pick<ApiCalls, "serves" | "answer">;
   /** The cluster's nodes, whose origins and host names are trusted. */
-  readonly nodes: () => readonly Reached[];
+  readonly nodes: () => readonly NodeAddresses[];
 };
 
 /** JSON may need six characters for one byte of an argument. */
@@ -102,7 +102,7 @@ export class RestApi {
   /** Queues and runs a request. @throws {CacheError} OVERLOADED, or any error from `work` */
   #queued(
     response: ServerResponse,
-    { commands, encoded }: Asked & { readonly encoded: Buffer },
+    { commands, encoded }: ParsedCommands & { readonly encoded: Buffer },
     work: () => void,
   ): Promise<void> {
     return new Promise((resolve, reject) => {
@@ -140,14 +140,14 @@ export class RestApi {
         ? guard.authenticate({ address: socket.remoteAddress ?? "", token })
         : callerOfRequest(request, guard);
     if (caller.shown?.kind === "token") return caller;
-    const refusal = strangerOf({ headers, ...connectionOf(socket), nodes: nodes() }, false);
+    const refusal = crossSiteProblem({ headers, ...connectionOf(socket), nodes: nodes() }, false);
     if (refusal !== undefined) throw new CacheError("PERMISSION_DENIED", refusal);
     // A browser sends neither to another site without a preflight request, which is never approved
     // here.
-    const isMeant =
+    const isIntentional =
       headers.authorization !== undefined ||
       /^application\/json\b/i.test(headers["content-type"] ?? "");
-    if (isMeant) return caller;
+    if (isIntentional) return caller;
     const how = "any token is accepted if the cluster has no users";
     throw new CacheError("UNAUTHENTICATED", `missing header "Authorization: Bearer TOKEN"; ${how}`);
   }
@@ -188,7 +188,7 @@ export class RestApi {
     request: IncomingMessage,
     response: ServerResponse,
     caller: Caller,
-    { form, commands, database, encoded }: Asked & { readonly encoded: Buffer },
+    { form, commands, database, encoded }: ParsedCommands & { readonly encoded: Buffer },
   ): void {
     const { redis, limiters } = this.#options;
     const selected = database === undefined ? undefined : this.#select(caller, database);
@@ -233,7 +233,7 @@ export class RestApi {
 }
 
 /** The commands in Redis' protocol. Other clients are served while many are encoded. */
-async function encodedFor({ form, commands }: Asked): Promise<Buffer> {
+async function encodedFor({ form, commands }: ParsedCommands): Promise<Buffer> {
   const all = form === "multi-exec" ? [["MULTI"], ...commands, ["EXEC"]] : commands;
   const parts: Uint8Array[] = [];
   for (const part of encodedParts(all)) if (parts.push(part) % 4 === 0) await nextTurn();
@@ -241,7 +241,7 @@ async function encodedFor({ form, commands }: Asked): Promise<Buffer> {
 }
 
 /** @throws {RequestError} when the requested format is unknown or conflicts with other options */
-function isRawWanted({ headers }: IncomingMessage, form: Asked["form"]): boolean {
+function isRawWanted({ headers }: IncomingMessage, form: ParsedCommands["form"]): boolean {
   const format = headers["upstash-response-format"] ?? "json";
   if (format === "json" || form === "multi-exec" || form === "stream") return false;
   if (format !== "resp2")

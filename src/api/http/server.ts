@@ -92,7 +92,7 @@ const requestMsMax = 5000;
  */
 const idleMsMax = 75_000;
 /** The number of checks per request timeout. By default, Node.js checks only every 30 seconds. */
-const looks = 5;
+const checksPerTimeout = 5;
 
 export class HttpServer {
   readonly #server: Server;
@@ -105,7 +105,7 @@ export class HttpServer {
       requestTimeout: requestMs,
       headersTimeout: requestMs,
       keepAliveTimeout: idleMsMax,
-      connectionsCheckingInterval: requestMs / looks,
+      connectionsCheckingInterval: requestMs / checksPerTimeout,
     };
     this.#server = createServer(timing, (request, response) => {
       respond(request, response, sources).catch((error: unknown) => {

@@ -29,7 +29,7 @@ const slowMs = 500;
 /** Requests in flight in each lane. */
 const concurrency = 2;
 
-export type Terms = {
+export type SendOptions = {
   readonly signal: AbortSignal;
   /** Called with the reason for a delay. */
   readonly onFailure: (error: unknown) => void;
@@ -37,7 +37,7 @@ export type Terms = {
 
 /** What one call of {@link Invalidations.send} waits for. */
 type Job = {
-  readonly terms: Terms;
+  readonly options: SendOptions;
   /** The number of unacknowledged parts. */
   open: number;
   readonly resolve: () => void;
@@ -69,7 +69,7 @@ type Request = {
 };
 
 /** The placeholder node for invalidations that go to all nodes. */
-const everywhere = "";
+const allNodes = "";
 
 export type InvalidationsCache = Pick<Cache, "namespace"> & {
   readonly map: Pick<CacheClient["map"], "shards" | "slotTable">;
@@ -93,9 +93,9 @@ export class Invalidations {
    * Resolves with the receipts of all in-sync replicas for all targets.
    * @throws the signal's reason when it is aborted
    */
-  send(targets: Targets, terms: Terms): Promise<void> {
+  send(targets: Targets, options: SendOptions): Promise<void> {
     return new Promise((resolve, reject) => {
-      const job = { terms, open: 1, resolve, reject };
+      const job = { options, open: 1, resolve, reject };
       for (const [namespace, { isWhole, keys, tags }] of targets.entries()) {
         if (isWhole) this.#add({ job, namespace, kind: "whole", names: [] });
         if (tags.size > 0) this.#add({ job, namespace, kind: "tags", names: [...tags] });
@@ -107,7 +107,7 @@ export class Invalidations {
 
   /** Puts the names into the lanes of the nodes that serve them now. */
   #add({ job, namespace, kind, names }: Part): void {
-    const byNode = new Map<string, string[]>(kind === "keys" ? [] : [[everywhere, [...names]]]);
+    const byNode = new Map<string, string[]>(kind === "keys" ? [] : [[allNodes, [...names]]]);
     for (const name of kind === "keys" ? names : []) {
       const node = this.#nodeOf(name);
       const existing = byNode.get(node);
@@ -128,7 +128,7 @@ export class Invalidations {
 
   #nodeOf(key: string): string {
     const { shards, slotTable } = this.#cache.map;
-    return shards[slotTable[slotOfText(key)] ?? -1]?.primary?.node ?? everywhere;
+    return shards[slotTable[slotOfText(key)] ?? -1]?.primary?.node ?? allNodes;
   }
 
   #dispatch(lane: Lane): void {
@@ -146,7 +146,7 @@ export class Invalidations {
   /** Never rejects. */
   async #request(lane: Lane, { first, parts, names }: Request): Promise<void> {
     const { job, namespace } = first;
-    const { signal, onFailure } = job.terms;
+    const { signal, onFailure } = job.options;
     const timeoutMs = lane.pauseMs === pauseMsMin ? requestMs : requestMsMax;
     const startedAt = performance.now();
     let isRefused = false;
@@ -211,7 +211,7 @@ function dequeueBatch(lane: Lane, first: Part): Request {
   for (const part of waiting.slice(1)) {
     const more = part.names.filter((name) => !names.has(name));
     const isFull = names.size + more.length > lane.names;
-    if (isFull || part.job.terms.signal !== first.job.terms.signal) break;
+    if (isFull || part.job.options.signal !== first.job.options.signal) break;
     for (const name of more) names.add(name);
     count++;
   }

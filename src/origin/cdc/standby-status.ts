@@ -20,8 +20,8 @@ const epochMs = 946_684_800_000;
 /** Encodes a status update as CopyData messages. */
 export function statusMessages({ received, confirmed, wantsAnswer }: StandbyStatus): Buffer[] {
   // PostgreSQL counts clients with a position as standbys. With synchronous_standby_names = '*',
-  // commits could wait for the worker, which waits until readers see them. So the last message is
-  // always that it has none ⚑.
+  // commits could wait for the worker, which waits until readers see them. So the last message
+  // always reports no position ⚑.
   // ⚑ no-synchronous-standby
   const messages = [messageOf(received, 0n, wantsAnswer)];
   if (confirmed !== undefined) messages.unshift(messageOf(received, confirmed, false));

@@ -4,28 +4,28 @@
 
 import { nameOf } from "../../changes/schema-snapshot.js";
 import { needed, type OriginFinding, quoted, recommendation, tableInSql } from "./finding.js";
-import { type About, inSql, plain, wantedOf } from "./table-facts.js";
+import { inSql, plain, type TableContext, wantedOf } from "./table-facts.js";
 
 export const generatedOption = "publish_generated_columns = stored";
 
 type Lacking = { readonly table: string; readonly problem: string; readonly isNeeded: boolean };
 
 /** Whether the WAL has all old column values of the table, or of some of its partitions. */
-function isFull({ snapshot, top }: About): boolean {
+function isFull({ snapshot, top }: TableContext): boolean {
   return top.is_full === true || snapshot.parts.some(({ identity }) => identity === null);
 }
 
-function lackingIn(about: About): readonly Lacking[] {
+function lackingIn(about: TableContext): readonly Lacking[] {
   return [...partsLacking(about), ...topLacking(about)];
 }
 
 /** Whether the table has, or should have, REPLICA IDENTITY FULL. */
-export function wantsAll(about: About): boolean {
+export function wantsAll(about: TableContext): boolean {
   return isFull(about) || lackingIn(about).length > 0;
 }
 
 /** The findings' SQL can be run in this order while the table is being written. */
-export function identityFindings(about: About): OriginFinding[] {
+export function identityFindings(about: TableContext): OriginFinding[] {
   const { top, publication } = about;
   const findings: OriginFinding[] = [];
   const name = nameOf(about.table);
@@ -54,7 +54,7 @@ export function identityFindings(about: About): OriginFinding[] {
   return findings;
 }
 
-function partsLacking(about: About): Lacking[] {
+function partsLacking(about: TableContext): Lacking[] {
   const { snapshot } = about;
   const published = loggableColumns(about);
   return snapshot.parts.flatMap(({ name, identity }) => {
@@ -74,7 +74,7 @@ function partsLacking(about: About): Lacking[] {
  * For changes published under the table's own name, its replica identity determines the old values
  * in the WAL.
  */
-function topLacking(about: About): Lacking[] {
+function topLacking(about: TableContext): Lacking[] {
   const { table, snapshot, top, publication } = about;
   const isPublishedWhole = top.kind === "p" && (publication?.via_root ?? true);
   if (!isPublishedWhole || top.is_full !== false) return [];
@@ -89,7 +89,7 @@ function topLacking(about: About): Lacking[] {
 }
 
 /** The requested columns that exist and can appear in the WAL. */
-function loggableColumns(about: About): readonly string[] {
+function loggableColumns(about: TableContext): readonly string[] {
   const { snapshot, top } = about;
   return wantedOf(about).filter((column) => {
     return snapshot.columns.includes(column) && !top.unlogged.includes(column);

@@ -89,14 +89,14 @@ async function publicationFindings(
       : [];
   });
   const exists = "SELECT FROM pg_publication WHERE pubname = $1";
-  const isThere = (await database.rows(exists, [publication])).length > 0;
+  const isPresent = (await database.rows(exists, [publication])).length > 0;
   const missing = tables.filter(({ oid, root }) => {
     const own = parts.get(oid) ?? [];
     if (oid !== root || unsafe.has(oid) || own.some((part) => unsafe.has(part.oid))) return false;
-    return !isThere || own.some((part) => part.isLogged && !published.has(part.oid));
+    return !isPresent || own.some((part) => part.isLogged && !published.has(part.oid));
   });
   const list = missing.map(tableInSql).join(", ");
-  if (!isThere) {
+  if (!isPresent) {
     // FOR ALL TABLES would include later tables that have no primary key.
     const what = `${list && `FOR TABLE ${list} `}WITH (publish_via_partition_root = true)`;
     const fix = `CREATE PUBLICATION ${quoted(publication)} ${what};`;

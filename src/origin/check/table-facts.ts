@@ -29,7 +29,7 @@ export type Top = {
   readonly narrow: readonly string[];
 };
 
-export type About = {
+export type TableContext = {
   readonly table: MappedTable;
   readonly snapshot: SchemaSnapshot;
   readonly top: Top;
@@ -37,7 +37,7 @@ export type About = {
 };
 
 /** The columns that the mappings of a table need. */
-export function wantedOf({ table }: Pick<About, "table">): readonly string[] {
+export function wantedOf({ table }: Pick<TableContext, "table">): readonly string[] {
   const templates = table.mappings.flatMap(({ key, tags }) => (key ? [key, ...tags] : tags));
   return [...new Set(templates.flatMap(({ columns }) => columns))];
 }

@@ -7,7 +7,7 @@ import { snapshotOf } from "../catalogue.js";
 import type { OriginSettings } from "../origin-options.js";
 import { needed, type OriginFinding, quoted, tableInSql } from "./finding.js";
 import { generatedOption, identityFindings, wantsAll } from "./identity-findings.js";
-import { type About, inSql, publicationOf, topOf, wantedOf } from "./table-facts.js";
+import { inSql, publicationOf, type TableContext, topOf, wantedOf } from "./table-facts.js";
 
 type Followed = Pick<OriginSettings, "publication" | "tables">;
 
@@ -59,7 +59,7 @@ export async function tableFindings(
   });
 }
 
-function absence({ table, snapshot, top }: About): OriginFinding | undefined {
+function absence({ table, snapshot, top }: TableContext): OriginFinding | undefined {
   const name = nameOf(table);
   if (snapshot.oid === null) {
     return needed(`table ${name} does not exist`, `-- create ${name}, or correct the mapping`);
@@ -74,7 +74,7 @@ function absence({ table, snapshot, top }: About): OriginFinding | undefined {
   );
 }
 
-function unlogged({ snapshot }: About): OriginFinding[] {
+function unlogged({ snapshot }: TableContext): OriginFinding[] {
   return snapshot.parts
     .filter(({ kind, isLogged }) => kind === "r" && !isLogged)
     .map(({ name }) =>
@@ -87,7 +87,7 @@ function missing(what: string): string {
 }
 
 /** For a table that is only partly published, or lacks columns for REPLICA IDENTITY FULL. */
-function partlyPublished(about: About): OriginFinding[] {
+function partlyPublished(about: TableContext): OriginFinding[] {
   const { table, snapshot, top, publication } = about;
   if (publication === undefined) return [];
   const { listed } = top;
@@ -102,7 +102,7 @@ function partlyPublished(about: About): OriginFinding[] {
   return [needed(missing(nameOf(table)), `BEGIN; ${steps.join(" ")} COMMIT;`)];
 }
 
-function publishedFindings(about: About): OriginFinding[] {
+function publishedFindings(about: TableContext): OriginFinding[] {
   const { table, snapshot, top, publication } = about;
   const name = nameOf(table);
   const wanted = wantedOf(about);

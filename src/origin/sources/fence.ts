@@ -18,7 +18,7 @@ CREATE TABLE IF NOT EXISTS holdfast.fence (
 const noPrivilege = "42501";
 
 /** Explains what an operator can do if the worker may not create its tables. */
-function explained(error: unknown): never {
+function rethrowWithHint(error: unknown): never {
   const { code } = (error ?? {}) as { readonly code?: unknown };
   if (code !== noPrivilege) throw error;
   const grants =
@@ -63,7 +63,7 @@ export class Fence {
         const { rows } = await client.query<{ exists: boolean }>(
           "SELECT to_regclass('holdfast.fence') IS NOT NULL AS exists",
         );
-        if (rows[0]?.exists !== true) await client.query(fenceTables).catch(explained);
+        if (rows[0]?.exists !== true) await client.query(fenceTables).catch(rethrowWithHint);
         const add = "INSERT INTO holdfast.caches (id) VALUES ($1) ON CONFLICT DO NOTHING";
         await client.query(add, [id]);
       },

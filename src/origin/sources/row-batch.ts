@@ -48,7 +48,7 @@ const retriesMax = 3;
 const lockMs = { first: 200, last: 1 };
 const lockWaitsMax = 10;
 
-const misnamed = "the key is not in the canonical form that the table's mapping produces";
+const nonCanonicalKey = "the key is not in the canonical form that the table's mapping produces";
 export const untaken =
   "the row was not written and no error was raised; a trigger may have skipped it";
 
@@ -168,9 +168,9 @@ export class RowBatch {
   ): Promise<void> {
     signal.throwIfAborted();
     await client.query("SAVEPOINT piece");
-    let refusal: unknown = new Error(misnamed);
+    let refusal: unknown = new Error(nonCanonicalKey);
     try {
-      const results = await this.#together(client, wanted);
+      const results = await this.#writeGroup(client, wanted);
       const keys = new Set(wanted.map(({ key }) => key));
       // A key such as 007 would write the row of key 7.
       const isRight = results.every((row) => keys.has(this.#rows.keyOf(row) ?? ""));
@@ -252,7 +252,7 @@ export class RowBatch {
     this.#acceptedColumns.add(kind);
   }
 
-  #together(client: PoolClient, wanted: readonly PendingRow[]): Promise<readonly LoadedRow[]> {
+  #writeGroup(client: PoolClient, wanted: readonly PendingRow[]): Promise<readonly LoadedRow[]> {
     const rows = wanted.flatMap(({ key, fields }) => (fields === undefined ? [] : { key, fields }));
     if (rows.length > 0) return this.#rows.upsert(client, rows);
     return this.#rows.delete(

@@ -22,7 +22,7 @@ type Index = {
 };
 
 /** A uniqueness conflict with another row that is also being written. */
-type BlockedRow = UniqueConflict & { readonly its: Index; readonly holder: string };
+type BlockedRow = UniqueConflict & { readonly uniqueIndex: Index; readonly holder: string };
 
 /** The unique index that a row violates; undefined if the error is about something else. */
 export function indexIn(error: unknown): IndexName | undefined {
@@ -42,9 +42,10 @@ export async function exchange(
 ): Promise<ReadonlyMap<string, string | undefined>> {
   const blockedRows = new Map<string, BlockedRow>();
   for (const conflict of conflicts) {
-    const its = await indexOf(client, conflict.index);
-    const holder = its && (await rows.holderOf(client, conflict.row, its.columns));
-    if (its && holder) blockedRows.set(conflict.row.key, { ...conflict, its, holder });
+    const uniqueIndex = await indexOf(client, conflict.index);
+    const holder = uniqueIndex && (await rows.holderOf(client, conflict.row, uniqueIndex.columns));
+    if (uniqueIndex && holder)
+      blockedRows.set(conflict.row.key, { ...conflict, uniqueIndex, holder });
   }
   const ends = new Map<string, string | undefined>();
   for (const cycle of cyclesIn(blockedRows)) {
@@ -86,8 +87,9 @@ async function writeCycle(
   await client.query("SAVEPOINT circle; SET CONSTRAINTS ALL DEFERRED");
   try {
     // Otherwise the last row would find its value taken. A deferrable index does not need this.
-    const spare = last.its.loose.find((column) => first.row.fields.has(column));
-    if (!last.its.isDeferrable && spare !== undefined) await rows.setNull(client, first.row, spare);
+    const spare = last.uniqueIndex.loose.find((column) => first.row.fields.has(column));
+    if (!last.uniqueIndex.isDeferrable && spare !== undefined)
+      await rows.setNull(client, first.row, spare);
     // In reverse order, each row frees the value that the next one needs.
     for (const { row } of cycle.toReversed()) {
       const [written] = await rows.upsert(client, [row]);
@@ -102,8 +104,8 @@ async function writeCycle(
   }
 }
 
-function refusalOf({ its, index, holder }: BlockedRow): string {
-  const value = its.columns.join(", ");
+function refusalOf({ uniqueIndex, index, holder }: BlockedRow): string {
+  const value = uniqueIndex.columns.join(", ");
   const fix = `make ${index.name} a DEFERRABLE constraint to allow swapping values`;
   return `unique conflict on ${value} with ${holder}, which conflicts with another row; ${fix}`;
 }

@@ -122,7 +122,7 @@ export class TableRows {
   ): Promise<readonly LoadedRow[]> {
     const changes = sets.map((name) => `${this.#quoted(name)} = given.${this.#quoted(name)}`);
     const isIt = this.#isSame("given");
-    const given = this.#given(rows[0]);
+    const given = this.#inputRowsSql(rows[0]);
     const text =
       changes.length === 0
         ? `SELECT ${this.#result()} FROM ${this.#table} AS t, ${given} WHERE ${isIt}`
@@ -145,7 +145,7 @@ export class TableRows {
     const sets = how.sets.map((name) => `${this.#quoted(name)} = EXCLUDED.${this.#quoted(name)}`);
     const text = `
       INSERT INTO ${this.#table} AS t (${names}) ${how.isNumbered ? "OVERRIDING SYSTEM VALUE" : ""}
-      SELECT ${names} FROM ${this.#given(rows[0])} ON CONFLICT (${keys})
+      SELECT ${names} FROM ${this.#inputRowsSql(rows[0])} ON CONFLICT (${keys})
       DO ${sets.length === 0 ? "NOTHING" : `UPDATE SET ${sets.join(", ")}`}
       RETURNING ${this.#result()}`;
     return (await client.query<LoadedRow>(text, [jsonOf(rows)])).rows;
@@ -205,16 +205,16 @@ export class TableRows {
    */
   async delete(client: PoolClient, keys: readonly Values[]): Promise<readonly LoadedRow[]> {
     const text = `
-      DELETE FROM ${this.#table} AS t USING ${this.#given()}
+      DELETE FROM ${this.#table} AS t USING ${this.#inputRowsSql()}
       WHERE ${this.#isSame("given")} RETURNING ${this.#result()}`;
-    const { rows } = await client.query<LoadedRow>(text, [this.#named(keys)]);
+    const { rows } = await client.query<LoadedRow>(text, [this.#keysJson(keys)]);
     const [column] = this.#columns.values();
     if (rows.length >= keys.length || column?.isStored !== true) return rows;
     // A trigger may mark a row as deleted instead: then this transaction has written it.
     const retained = `
-      SELECT FROM ${this.#table} AS t, ${this.#given()}
+      SELECT FROM ${this.#table} AS t, ${this.#inputRowsSql()}
       WHERE ${this.#isSame("given")} AND age(t.xmin) > 0`;
-    const left = await client.query(retained, [this.#named(keys)]);
+    const left = await client.query(retained, [this.#keysJson(keys)]);
     if (left.rows.length > 0) throw new KeptRowError();
     return rows;
   }
@@ -229,11 +229,11 @@ export class TableRows {
     isAll: boolean,
   ): Promise<ReadonlySet<string | null | undefined>> {
     const select = `
-      SELECT ${this.#result()} FROM ${this.#table} AS t, ${this.#given()}
+      SELECT ${this.#result()} FROM ${this.#table} AS t, ${this.#inputRowsSql()}
       WHERE ${this.#isSame("given")}`;
     const free = `${select} FOR ${isAll ? "UPDATE" : "NO KEY UPDATE"} OF t SKIP LOCKED`;
-    const own = (await client.query<LoadedRow>(free, [this.#named(keys)])).rows;
-    const all = (await client.query<LoadedRow>(select, [this.#named(keys)])).rows;
+    const own = (await client.query<LoadedRow>(free, [this.#keysJson(keys)])).rows;
+    const all = (await client.query<LoadedRow>(select, [this.#keysJson(keys)])).rows;
     const lockedRows = new Set(all.map((row) => this.keyOf(row)));
     for (const row of own) lockedRows.delete(this.keyOf(row));
     return lockedRows;
@@ -251,7 +251,7 @@ export class TableRows {
       return `t.${name} = ${row.fields.has(column) ? `given.${name}` : `(${own})`}`;
     });
     const text = `
-      SELECT ${this.#result()} FROM ${this.#table} AS t, ${this.#given(row)}
+      SELECT ${this.#result()} FROM ${this.#table} AS t, ${this.#inputRowsSql(row)}
       WHERE ${same.join(" AND ")} LIMIT 1`;
     const [holder] = (await client.query<LoadedRow>(text, [jsonOf([row])])).rows;
     return holder && this.keyOf(holder);
@@ -261,7 +261,7 @@ export class TableRows {
   async setNull(client: PoolClient, row: NewRow, column: string): Promise<void> {
     const text = `
       UPDATE ${this.#table} AS t SET ${this.#quoted(column)} = NULL
-      FROM ${this.#given(row)} WHERE ${this.#isSame("given")}`;
+      FROM ${this.#inputRowsSql(row)} WHERE ${this.#isSame("given")}`;
     await client.query(text, [jsonOf([row])]);
   }
 
@@ -290,7 +290,7 @@ export class TableRows {
   }
 
   /** The rows of the first parameter. Columns of type json keep even the order of their fields. */
-  #given(row?: NewRow): string {
+  #inputRowsSql(row?: NewRow): string {
     const names = [...(row?.fields.keys() ?? this.#options.key.columns)];
     const columns = [...this.#columns.values()];
     if (!columns.some(({ name, isDomain }) => isDomain && !names.includes(name))) {
@@ -307,7 +307,7 @@ export class TableRows {
   }
 
   /** Rows of which only the keys are given. */
-  #named(keys: readonly Values[]): string {
+  #keysJson(keys: readonly Values[]): string {
     const { columns } = this.#options.key;
     return JSON.stringify(
       keys.map((values) => Object.fromEntries(columns.map((name, at) => [name, values[at]]))),

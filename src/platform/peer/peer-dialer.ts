@@ -159,7 +159,7 @@ export class PeerDialer {
         this.#options.logger.debug("peer connected", { peer, carrier });
         const isBidirectional = carrier === "socket" && (tls !== undefined || !hasTls);
         const parts = { stream, peer, hello: response, isDialed: true, isBidirectional };
-        return this.#reached(this.#options.open(parts));
+        return this.#onConnected(this.#options.open(parts));
       },
       (closeStatus) => {
         if (this.#stream === stream) this.#failed(closeStatus);
@@ -180,7 +180,7 @@ export class PeerDialer {
     return blocker === undefined;
   }
 
-  #reached(connection: PeerConnection): PeerConnection {
+  #onConnected(connection: PeerConnection): PeerConnection {
     clearTimeout(this.#timer);
     this.#stream = undefined;
     this.#connection = connection;

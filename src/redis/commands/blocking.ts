@@ -35,7 +35,7 @@ function secondsOf(arg: Uint8Array = none): number {
   return ms;
 }
 
-function nothingIn(items: Items, keys: Args, kind: Kind): Reply {
+function blockOn(items: Items, keys: Args, kind: Kind): Reply {
   // ⚑ blocking-pop-waits
   items.wait(keys, kind);
   return { kind: "no-list" };
@@ -61,7 +61,7 @@ function take(name: string, kind: Kind): ItemCommand["run"] {
       const reply = run(items, name, [key]);
       return Array.isArray(reply) ? [key, ...reply] : [key, reply];
     }
-    return nothingIn(items, keys, kind);
+    return blockOn(items, keys, kind);
   };
 }
 
@@ -73,7 +73,7 @@ function popMany(name: string, kind: Kind): ItemCommand["run"] {
     const requested = items.hasWaited ? usable(items, keys, kind) : keys;
     const count = bytesOf(String(requested.length));
     const reply = requested.length === 0 ? null : run(items, name, [count, ...requested, ...rest]);
-    return Array.isArray(reply) ? reply : nothingIn(items, keys, kind);
+    return Array.isArray(reply) ? reply : blockOn(items, keys, kind);
   };
 }
 
@@ -84,7 +84,7 @@ function move(name: string): ItemCommand["run"] {
     secondsOf(args.at(-1));
     const isUsable = usable(items, [from], "list").length > 0;
     const moved = isUsable ? run(items, name, [from, ...rest]) : null;
-    if (moved === null) nothingIn(items, [from], "list");
+    if (moved === null) blockOn(items, [from], "list");
     return moved;
   };
 }

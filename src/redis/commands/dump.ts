@@ -36,7 +36,7 @@ const badFormat = "ERR Bad data format";
 function dump(items: Items, [, key = emptyBytes]: Args): Reply {
   const kind = items.kind(key);
   if (kind === "none") return null;
-  const value = { key, items: () => items, elementsAtOnce: Number.POSITIVE_INFINITY };
+  const value = { key, items: () => items, batchSize: Number.POSITIVE_INFINITY };
   const writer: ValueWriter =
     kind === "string"
       ? { type: 0, write: (output) => output.string(items.text(key) ?? emptyBytes) }

@@ -37,10 +37,10 @@ function expireField(items: Items, hash: ExpiringHash, field: string, wall: numb
 function expire(unitMs: 1 | 1000, isDate: boolean): ItemCommand["run"] {
   return (items, args) => {
     const [, key = none] = args;
-    const isThere = items.hash(key).size > 0;
+    const exists = items.hash(key).size > 0;
     const wall = dateAt(args, 2, { unitMs, isDate }, items.wall);
     const { fields, condition } = expireOptions(args);
-    if (!isThere) return fields.map(() => outcomes.absent);
+    if (!exists) return fields.map(() => outcomes.absent);
     const hash = items.expiringHash(key);
     const replies = fields.map((field) => {
       if (!hash.has(field)) return outcomes.absent;

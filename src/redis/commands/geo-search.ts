@@ -178,7 +178,7 @@ function hitReply({ member, score, distance }: Hit, flags: ReadonlySet<string>):
   return reply.length === 1 ? bytesOf(member) : reply;
 }
 
-function searching(syntax: Syntax): ItemCommand["run"] {
+function searchHandler(syntax: Syntax): ItemCommand["run"] {
   return (items, args) => {
     const key = args[syntax.keyAt] ?? none;
     const scores = items.scores(key);
@@ -215,10 +215,10 @@ const aroundMember: Syntax = {
 };
 
 /** A search whose options may name a key for its result. */
-function storing(syntax: Syntax): Pick<ItemCommand, "writes" | "run" | "precheck"> {
+function storeHandler(syntax: Syntax): Pick<ItemCommand, "writes" | "run" | "precheck"> {
   return {
     writes: true,
-    run: searching({ ...syntax, ownOption: storeOption }),
+    run: searchHandler({ ...syntax, ownOption: storeOption }),
     precheck: (args, slotOf) => {
       const options = args.slice(syntax.optionsAt);
       const target = options.findLast((_, at) => /^STORE(?:DIST)?$/.test(upper(options[at - 1])));
@@ -231,7 +231,7 @@ export const geoSearchCommands = itemCommands("geo", {
   geosearch: [
     -7,
     "Returns the members in a circle or a box.",
-    { run: searching({ keyAt: 1, optionsAt: 2, head: () => ({}), ownOption: areaOption }) },
+    { run: searchHandler({ keyAt: 1, optionsAt: 2, head: () => ({}), ownOption: areaOption }) },
   ],
   geosearchstore: [
     -8,
@@ -239,7 +239,7 @@ export const geoSearchCommands = itemCommands("geo", {
     {
       writes: true,
       keys: { first: 1, last: 2, step: 1 },
-      run: searching({
+      run: searchHandler({
         keyAt: 2,
         optionsAt: 3,
         head: ([, target = none]) => ({ target }),
@@ -247,12 +247,16 @@ export const geoSearchCommands = itemCommands("geo", {
       }),
     },
   ],
-  georadius: [-6, "Returns or stores the members around a point.", storing(aroundPoint)],
-  georadius_ro: [-6, "Returns the members around a point.", { run: searching(aroundPoint) }],
-  georadiusbymember: [-5, "Returns or stores the members around a member.", storing(aroundMember)],
+  georadius: [-6, "Returns or stores the members around a point.", storeHandler(aroundPoint)],
+  georadius_ro: [-6, "Returns the members around a point.", { run: searchHandler(aroundPoint) }],
+  georadiusbymember: [
+    -5,
+    "Returns or stores the members around a member.",
+    storeHandler(aroundMember),
+  ],
   georadiusbymember_ro: [
     -5,
     "Returns the members around a member.",
-    { run: searching(aroundMember) },
+    { run: searchHandler(aroundMember) },
   ],
 });

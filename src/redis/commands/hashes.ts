@@ -14,7 +14,7 @@ import {
 } from "../types/args.js";
 import { decimalOf, sumText } from "../types/decimals.js";
 import type { Items } from "../types/items.js";
-import { someOf } from "../types/random-elements.js";
+import { sample } from "../types/random-elements.js";
 import { itemCommands, removal } from "./command.js";
 import { scanItem } from "./item-scan.js";
 
@@ -60,11 +60,11 @@ function incrby(items: Items, args: Args): Reply {
 function randomFields(items: Items, args: Args): Reply {
   const [, key = none, count, option] = args;
   const hash = items.hash(key);
-  if (count === undefined) return someOf(hash, 1, items).map(([name]) => name)[0] ?? null;
+  if (count === undefined) return sample(hash, 1, items).map(([name]) => name)[0] ?? null;
   if (args.length > 4 || (option !== undefined && upper(option) !== "WITHVALUES")) {
     throw new CommandError(syntaxError);
   }
-  const chosen = someOf(hash, integerOf(count), items);
+  const chosen = sample(hash, integerOf(count), items);
   if (option === undefined) return chosen.map(([name]) => name);
   return { kind: "pairs", entries: chosen };
 }
@@ -123,9 +123,9 @@ export const hashCommands = itemCommands("hash", {
     "Deletes fields of a hash.",
     removal((items, [, key = none, ...fields]) => {
       const hash = items.hash(key);
-      const gone = fields.filter((field) => hash.delete(textOf(field))).length;
-      if (gone > 0) items.putHash(key, hash);
-      return gone;
+      const removedCount = fields.filter((field) => hash.delete(textOf(field))).length;
+      if (removedCount > 0) items.putHash(key, hash);
+      return removedCount;
     }),
   ],
   hlen: [

@@ -8,7 +8,7 @@ import type { Named } from "../types/collection-access.js";
 import type { Work } from "../types/work.js";
 
 /** An element's name and its associated values. */
-type Shown = readonly [name: Uint8Array, ...rest: Reply[]];
+type ScanEntry = readonly [name: Uint8Array, ...rest: Reply[]];
 
 /** The default COUNT. */
 const defaultCount = 10;
@@ -23,7 +23,7 @@ const countMax = 2000;
 export function scanItem<E>(
   { args, work }: { readonly args: Args; readonly work: Work },
   open: () => Named<E>,
-  show: (element: E) => Shown,
+  show: (element: E) => ScanEntry,
   bare?: string,
 ): Reply {
   const cursor = textOf(args[2] ?? emptyBytes);

@@ -139,11 +139,15 @@ function remove(items: Items, [, key = none, wanted, value = none]: Args): Reply
   }
   const list = items.list(key);
   const matchesMax = count === 0 ? list.size : Math.abs(count);
-  const gone = search(items, list, { value, from: count < 0 ? "RIGHT" : "LEFT", matchesMax });
+  const indexes = search(items, list, {
+    value,
+    from: count < 0 ? "RIGHT" : "LEFT",
+    matchesMax,
+  });
   // Remove from the end, so that earlier indexes stay valid.
-  for (const at of gone.sort((a, b) => b - a)) list.remove(at, 1);
-  if (gone.length > 0) items.putList(key, list);
-  return gone.length;
+  for (const at of indexes.sort((a, b) => b - a)) list.remove(at, 1);
+  if (indexes.length > 0) items.putList(key, list);
+  return indexes.length;
 }
 
 /** Converts an index to zero-based form. Negative indexes count from the end. */

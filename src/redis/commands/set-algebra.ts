@@ -24,20 +24,20 @@ const union: Compare = (first, others, work) =>
 const diff: Compare = (first, others, work) =>
   new SmallMembers([...work.all(first)].filter((one) => !others.some((other) => other.has(one))));
 
-function compared(items: Items, keys: Args, compare: Compare): SmallMembers {
+function combine(items: Items, keys: Args, compare: Compare): SmallMembers {
   const [first = new SmallMembers(), ...others] = keys.map((key) => items.members(key));
   return compare(first, others, items.work);
 }
 
-function shown(compare: Compare): ItemCommand["run"] {
+function replyHandler(compare: Compare): ItemCommand["run"] {
   return (items, [, ...keys]) => {
-    return { kind: "set", items: [...compared(items, keys, compare)].map(bytesOf) };
+    return { kind: "set", items: [...combine(items, keys, compare)].map(bytesOf) };
   };
 }
 
-function stored(compare: Compare): ItemCommand["run"] {
+function storeHandler(compare: Compare): ItemCommand["run"] {
   return (items, [, to = none, ...keys]) => {
-    const members = compared(items, keys, compare);
+    const members = combine(items, keys, compare);
     items.remove(to);
     items.putMembers(to, members);
     return members.size;
@@ -62,7 +62,7 @@ function count(items: Items, args: Args): Reply {
   const many = "ERR Number of keys can't be greater than number of args";
   const { keys, rest } = keysAfterCount(args, 1, { few, many, noNumber: few });
   const limit = countLimit(rest, upper(rest[0]));
-  const { size } = compared(items, keys, inter);
+  const { size } = combine(items, keys, inter);
   return limit === 0 ? size : Math.min(size, limit);
 }
 
@@ -70,13 +70,13 @@ const read = { keys: everyKey } as const;
 const written = { writes: true, keys: everyKey } as const;
 
 export const setAlgebraCommands = itemCommands("set", {
-  sinter: [-2, "Returns the intersection of sets.", { ...read, run: shown(inter) }],
-  sinterstore: [-3, "Stores the intersection of sets.", { ...written, run: stored(inter) }],
+  sinter: [-2, "Returns the intersection of sets.", { ...read, run: replyHandler(inter) }],
+  sinterstore: [-3, "Stores the intersection of sets.", { ...written, run: storeHandler(inter) }],
   sintercard: [-3, "Counts the intersection of sets.", { keys: { count: 1 }, run: count }],
-  sunion: [-2, "Returns the union of sets.", { ...read, run: shown(union) }],
-  sunionstore: [-3, "Stores the union of sets.", { ...written, run: stored(union) }],
-  sdiff: [-2, "Returns the difference of sets.", { ...read, run: shown(diff) }],
-  sdiffstore: [-3, "Stores the difference of sets.", { ...written, run: stored(diff) }],
+  sunion: [-2, "Returns the union of sets.", { ...read, run: replyHandler(union) }],
+  sunionstore: [-3, "Stores the union of sets.", { ...written, run: storeHandler(union) }],
+  sdiff: [-2, "Returns the difference of sets.", { ...read, run: replyHandler(diff) }],
+  sdiffstore: [-3, "Stores the difference of sets.", { ...written, run: storeHandler(diff) }],
   smove: [
     4,
     "Moves a member from one set to another.",

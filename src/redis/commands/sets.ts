@@ -4,7 +4,7 @@ import { emptyBytes } from "../../base/bytes.js";
 import type { Reply } from "../../resp/reply.js";
 import { type Args, bigintOf, bytesOf, CommandError, syntaxError, textOf } from "../types/args.js";
 import type { Items } from "../types/items.js";
-import { someOf } from "../types/random-elements.js";
+import { sample } from "../types/random-elements.js";
 import { itemCommands, removal } from "./command.js";
 import { scanItem } from "./item-scan.js";
 
@@ -18,7 +18,7 @@ function pick(items: Items, args: Args, removes: boolean): Reply {
     count === undefined ? 1 : Number(bigintOf(count, removes ? notPositive : undefined));
   if (removes && wanted < 0) throw new CommandError(notPositive);
   const members = items.members(key);
-  const chosen = someOf(members, wanted, items);
+  const chosen = sample(members, wanted, items);
   if (removes && chosen.length > 0) {
     for (const one of chosen) members.delete(one);
     items.putMembers(key, members);
@@ -49,9 +49,9 @@ export const setCommands = itemCommands("set", {
     "Removes members of a set.",
     removal((items, [, key = none, ...removed]) => {
       const members = items.members(key);
-      const gone = removed.filter((one) => members.delete(textOf(one))).length;
-      if (gone > 0) items.putMembers(key, members);
-      return gone;
+      const removedCount = removed.filter((one) => members.delete(textOf(one))).length;
+      if (removedCount > 0) items.putMembers(key, members);
+      return removedCount;
     }),
   ],
   smembers: [

@@ -74,7 +74,7 @@ function optionsOf(
 }
 
 /** Only a union reads all inputs. The other operations look members up in the larger inputs. */
-function compared(
+function combine(
   inputs: readonly Input[],
   kind: Kind,
   { weights, join }: CombineOptions,
@@ -113,21 +113,21 @@ function inputsOf(items: Items, args: Args, at: number) {
   return { inputs: keys.map((key) => inputOf(items, key)), rest };
 }
 
-function shown(kind: Kind): ItemCommand["run"] {
+function replyHandler(kind: Kind): ItemCommand["run"] {
   return (items, args) => {
     const { inputs, rest } = inputsOf(items, args, 1);
     const options = optionsOf(rest, kind, { count: inputs.length, isStored: false });
-    const result = compared(inputs, kind, options);
+    const result = combine(inputs, kind, options);
     return entriesReply([...result.from(0, result.size)], options.isScored);
   };
 }
 
-function stored(kind: Kind): ItemCommand["run"] {
+function storeHandler(kind: Kind): ItemCommand["run"] {
   return (items, args) => {
     const [, to = none] = args;
     const { inputs, rest } = inputsOf(items, args, 2);
     const options = optionsOf(rest, kind, { count: inputs.length, isStored: true });
-    const result = compared(inputs, kind, options);
+    const result = combine(inputs, kind, options);
     items.remove(to);
     items.putScores(to, result);
     return result.size;
@@ -138,7 +138,7 @@ function count(items: Items, args: Args): Reply {
   const { inputs, rest } = inputsOf(items, args, 1);
   const limit = countLimit(rest, upper(rest[0]));
   const options = optionsOf([], "inter", { count: 0, isStored: false });
-  const { size } = compared(inputs, "inter", options);
+  const { size } = combine(inputs, "inter", options);
   return limit === 0 ? size : Math.min(size, limit);
 }
 
@@ -146,15 +146,19 @@ const read = { keys: { count: 1 } } as const;
 const written = { writes: true, keys: { count: 2, store: 1 } } as const;
 
 export const sortedSetAlgebraCommands = itemCommands("sorted-set", {
-  zinter: [-3, "Returns the intersection of sorted sets.", { ...read, run: shown("inter") }],
+  zinter: [-3, "Returns the intersection of sorted sets.", { ...read, run: replyHandler("inter") }],
   zinterstore: [
     -4,
     "Stores the intersection of sorted sets.",
-    { ...written, run: stored("inter") },
+    { ...written, run: storeHandler("inter") },
   ],
   zintercard: [-3, "Counts the intersection of sorted sets.", { ...read, run: count }],
-  zunion: [-3, "Returns the union of sorted sets.", { ...read, run: shown("union") }],
-  zunionstore: [-4, "Stores the union of sorted sets.", { ...written, run: stored("union") }],
-  zdiff: [-3, "Returns the difference of sorted sets.", { ...read, run: shown("diff") }],
-  zdiffstore: [-4, "Stores the difference of sorted sets.", { ...written, run: stored("diff") }],
+  zunion: [-3, "Returns the union of sorted sets.", { ...read, run: replyHandler("union") }],
+  zunionstore: [-4, "Stores the union of sorted sets.", { ...written, run: storeHandler("union") }],
+  zdiff: [-3, "Returns the difference of sorted sets.", { ...read, run: replyHandler("diff") }],
+  zdiffstore: [
+    -4,
+    "Stores the difference of sorted sets.",
+    { ...written, run: storeHandler("diff") },
+  ],
 });

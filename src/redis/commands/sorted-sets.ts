@@ -16,7 +16,7 @@ import {
 } from "../types/args.js";
 import type { Range, Scored, Scores } from "../types/collection-access.js";
 import type { Items } from "../types/items.js";
-import { someOf } from "../types/random-elements.js";
+import { sample } from "../types/random-elements.js";
 import { membersOf, partOf, type RangeOptions, scoreOf } from "../types/score-range.js";
 import { SmallScores } from "../types/small-collections.js";
 import { type ItemCommand, itemCommands, removal } from "./command.js";
@@ -169,26 +169,31 @@ function removeRange(by: RangeOptions["by"]): ItemCommand["run"] {
     const find = partOf({ by, isReverse: false, from, to });
     const scores = items.scores(key);
     const part = find(scores);
-    const { index, count: gone } = part;
-    const left = scores.size - gone;
-    items.work.spend(Math.min(gone, left), "remove a smaller range");
-    if (gone <= left) take(items, key, scores, part);
-    else if (gone > 0) {
+    const { index, count: removedCount } = part;
+    const left = scores.size - removedCount;
+    items.work.spend(Math.min(removedCount, left), "remove a smaller range");
+    if (removedCount <= left) take(items, key, scores, part);
+    else if (removedCount > 0) {
       // Rewriting the remaining members is cheaper, and the old pages are freed incrementally.
-      const rest = [...scores.from(0, index), ...scores.from(index + gone, left)];
+      const rest = [...scores.from(0, index), ...scores.from(index + removedCount, left)];
       items.putScores(key, new SmallScores(rest));
     }
     return part.count;
   };
 }
 
-function take(items: Items, key: Uint8Array, scores: Scores, { index, count: gone }: Range): void {
-  if (gone === 0) return;
-  if (gone === scores.size) {
+function take(
+  items: Items,
+  key: Uint8Array,
+  scores: Scores,
+  { index, count: removedCount }: Range,
+): void {
+  if (removedCount === 0) return;
+  if (removedCount === scores.size) {
     items.remove(key);
     return;
   }
-  scores.remove(index, gone);
+  scores.remove(index, removedCount);
   items.putScores(key, scores);
 }
 
@@ -260,7 +265,7 @@ function random(items: Items, args: Args): Reply {
   }
   const max = wanted === undefined ? 1 : integerOf(wanted);
   const scores = items.scores(key);
-  const chosen = someOf(scores, max, items);
+  const chosen = sample(scores, max, items);
   if (wanted !== undefined) return entriesReply(chosen, option !== undefined);
   return chosen[0] === undefined ? null : bytesOf(chosen[0][0]);
 }
@@ -290,9 +295,9 @@ export const sortedSetCommands = itemCommands("sorted-set", {
     "Removes members.",
     removal((items, [, key = none, ...members]) => {
       const scores = items.scores(key);
-      const gone = members.filter((one) => scores.delete(textOf(one))).length;
-      if (gone > 0) items.putScores(key, scores);
-      return gone;
+      const removedCount = members.filter((one) => scores.delete(textOf(one))).length;
+      if (removedCount > 0) items.putScores(key, scores);
+      return removedCount;
     }),
   ],
   zcard: [2, "Counts the members.", { run: (items, [, key = none]) => items.scores(key).size }],

@@ -55,7 +55,8 @@ class Deletion {
     const all = this.#policy === "KEEPREF" ? [] : groups.all();
     this.#stream.work.charge(all.length);
     for (const { name, lastId } of all) {
-      if (this.#policy === "DELREF") this.isChanged = groups.settle(name, id) || this.isChanged;
+      if (this.#policy === "DELREF")
+        this.isChanged = groups.removePending(name, id) || this.isChanged;
       else if (lastId < id || groups.pending(name, id) !== undefined) return outcomes.referenced;
     }
     if (!this.#stream.delete(id)) return outcomes.absent;
@@ -79,7 +80,7 @@ function remove(items: Items, args: Args, group?: string): Reply {
     .map((arg) => parsedId(arg))
     .map((id) => {
       if (group === undefined) return deletion.delete(id);
-      if (!deletion.groups.settle(group, id)) return outcomes.absent;
+      if (!deletion.groups.removePending(group, id)) return outcomes.absent;
       deletion.isChanged = true;
       return Math.max(deletion.delete(id), outcomes.deleted);
     });

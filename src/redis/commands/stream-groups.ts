@@ -45,13 +45,13 @@ function acknowledge(items: Items, [, key = none, group = none, ...args]: Args):
   const groups = stream && new Groups(stream);
   if (stream === undefined || groups?.get(textOf(group)) === undefined) return 0;
   const ids = args.map((arg) => parsedId(arg));
-  const settled = ids.filter((id) => groups.settle(textOf(group), id)).length;
+  const settled = ids.filter((id) => groups.removePending(textOf(group), id)).length;
   if (settled > 0) storeStream(items, key, stream);
   return settled;
 }
 
-function idleOf({ givenAt }: Pending, { wall }: Items): number {
-  return Math.max(0, wall - givenAt);
+function idleOf({ deliveredAt }: Pending, { wall }: Items): number {
+  return Math.max(0, wall - deliveredAt);
 }
 
 function pending(items: Items, args: Args): Reply {
@@ -74,7 +74,8 @@ function pending(items: Items, args: Args): Reply {
     if (one.id > to || replies.length >= count) break;
     if (consumer !== undefined && one.consumer !== textOf(consumer)) continue;
     const idle = idleOf(one, items);
-    if (idle >= minIdle) replies.push([idText(one.id), latin(one.consumer), idle, one.times]);
+    if (idle >= minIdle)
+      replies.push([idText(one.id), latin(one.consumer), idle, one.deliveryCount]);
   }
   return replies;
 }
@@ -101,7 +102,7 @@ function summary(groups: Groups, { name }: Group): Reply {
 type Claim = {
   readonly consumer: string;
   readonly minIdle: number;
-  readonly givenAt: number;
+  readonly deliveredAt: number;
   /** If undefined, the delivery count is incremented, unless only ids are requested. */
   readonly times: number | undefined;
   readonly isForced: boolean;
@@ -120,15 +121,15 @@ function claimOne(
   const present = groups.pending(group.name, id);
   const entry = stream.entry(id);
   if (entry === undefined) {
-    if (present !== undefined) groups.settle(group.name, id);
+    if (present !== undefined) groups.removePending(group.name, id);
     return undefined;
   }
   if (present === undefined && !claim.isForced) return undefined;
   if (present !== undefined && idleOf(present, items) < claim.minIdle) return undefined;
-  const { consumer: name, givenAt, isIdOnly } = claim;
-  groups.settle(group.name, id);
-  const times = claim.times ?? (present?.times ?? 0) + (isIdOnly ? 0 : 1);
-  groups.putPending(group.name, { id, consumer: name, givenAt, times });
+  const { consumer: name, deliveredAt, isIdOnly } = claim;
+  groups.removePending(group.name, id);
+  const deliveryCount = claim.times ?? (present?.deliveryCount ?? 0) + (isIdOnly ? 0 : 1);
+  groups.putPending(group.name, { id, consumer: name, deliveredAt, deliveryCount });
   const existing = groups.consumer(group.name, name);
   const own: Consumer = { name, seenAt: items.wall, activeAt: items.wall, pending: 1 };
   groups.putConsumer(group.name, { ...own, pending: (existing?.pending ?? 0) + 1 });
@@ -148,7 +149,7 @@ function claim(items: Items, args: Args): Reply {
   const ids: StreamId[] = [];
   for (; at < args.length && /^\d/.test(textOf(args[at] ?? none)); at++)
     ids.push(parsedId(args[at]));
-  let [givenAt, times] = [items.wall, undefined as number | undefined];
+  let [deliveredAt, times] = [items.wall, undefined as number | undefined];
   let [isForced, isIdOnly, lastId] = [false, false, lowestId];
   for (; at < args.length; at++) {
     const option = upper(args[at]);
@@ -157,18 +158,18 @@ function claim(items: Items, args: Args): Reply {
     else if (option === "JUSTID") isIdOnly = true;
     else if (given === undefined) throw unknownOption(args[at]);
     else {
-      if (option === "IDLE") givenAt = items.wall - integerOf(given);
-      else if (option === "TIME") givenAt = integerOf(given);
+      if (option === "IDLE") deliveredAt = items.wall - integerOf(given);
+      else if (option === "TIME") deliveredAt = integerOf(given);
       else if (option === "RETRYCOUNT") times = integerOf(given);
       else if (option === "LASTID") lastId = parsedId(given);
       else throw unknownOption(args[at]);
       at++;
     }
   }
-  if (givenAt < 0 || givenAt > items.wall) givenAt = items.wall;
+  if (deliveredAt < 0 || deliveredAt > items.wall) deliveredAt = items.wall;
   const { group, groups } = opening;
   if (lastId > group.lastId) groups.put({ ...group, lastId });
-  const how = { consumer: textOf(consumer), minIdle, givenAt, times, isForced, isIdOnly };
+  const how = { consumer: textOf(consumer), minIdle, deliveredAt, times, isForced, isIdOnly };
   const claimed = ids.map((id) => claimOne(items, opening, id, how));
   storeStream(items, key, opening.stream);
   return claimed.filter((reply) => reply !== undefined);
@@ -199,13 +200,13 @@ function autoClaim(items: Items, args: Args): Reply {
   const opening = openGroup(items, key, textOf(name));
   const { groups, group, stream } = opening;
   const options = { times: undefined, isForced: false, isIdOnly };
-  const how = { consumer: textOf(consumer), minIdle, givenAt: items.wall, ...options };
-  const [claimed, gone]: [Reply[], Reply[]] = [[], []];
+  const how = { consumer: textOf(consumer), minIdle, deliveredAt: items.wall, ...options };
+  const [claimed, deletedIds]: [Reply[], Reply[]] = [[], []];
   let [visits, next] = [Math.min(count * visitsPerClaim, visitsMax), lowestId];
   const ids: StreamId[] = [];
   for (const { id } of groups.pendingFrom(group.name, from)) if (ids.push(id) > visits) break;
   for (const id of ids) {
-    if (claimed.length + gone.length >= count || visits-- === 0) {
+    if (claimed.length + deletedIds.length >= count || visits-- === 0) {
       next = id;
       break;
     }
@@ -213,12 +214,12 @@ function autoClaim(items: Items, args: Args): Reply {
       const reply = claimOne(items, opening, id, how);
       if (reply !== undefined) claimed.push(reply);
     } else {
-      groups.settle(group.name, id);
-      gone.push(idText(id));
+      groups.removePending(group.name, id);
+      deletedIds.push(idText(id));
     }
   }
-  if (claimed.length + gone.length > 0) storeStream(items, key, stream);
-  return [idText(next), claimed, gone];
+  if (claimed.length + deletedIds.length > 0) storeStream(items, key, stream);
+  return [idText(next), claimed, deletedIds];
 }
 
 const noKey =

@@ -73,12 +73,19 @@ function full(stream: Stream, count: number): Reply {
     const consumers = groups.consumers(group.name).map((one) => {
       const own = pending.filter(({ consumer }) => consumer === one.name);
       const times = { "seen-time": one.seenAt, "active-time": one.activeAt };
-      const rows = own.slice(0, max).map((row) => [idText(row.id), row.givenAt, row.times]);
+      const rows = own
+        .slice(0, max)
+        .map((row) => [idText(row.id), row.deliveredAt, row.deliveryCount]);
       return mapOf({ name: latin(one.name), ...times, "pel-count": own.length, pending: rows });
     });
     const rows = pending
       .slice(0, max)
-      .map(({ id, consumer, givenAt, times }) => [idText(id), latin(consumer), givenAt, times]);
+      .map(({ id, consumer, deliveredAt, deliveryCount }) => [
+        idText(id),
+        latin(consumer),
+        deliveredAt,
+        deliveryCount,
+      ]);
     const { pending: pelCount, consumers: _count, ...fields } = groupFields(stream, groups, group);
     return mapOf({ ...fields, "pel-count": pelCount ?? 0, pending: rows, consumers });
   });

@@ -95,7 +95,7 @@ function countFor({ work }: Stream, { count, keys }: Pick<ReadOptions, "count" |
 }
 
 /** The first of these entries that fit into one reply, and at least one. */
-function fitting(
+function entriesWithinLimit(
   entries: Iterable<StreamEntry>,
   { keys }: Pick<ReadOptions, "keys">,
 ): StreamEntry[] {
@@ -129,7 +129,10 @@ function read(items: Items, args: Args): Reply {
     const entries = entryReplies(
       start === "last"
         ? stream.range(lowestId, highestId, 1, true)
-        : fitting(stream.range(start + 1n, highestId, countFor(stream, { count, keys })), { keys }),
+        : entriesWithinLimit(
+            stream.range(start + 1n, highestId, countFor(stream, { count, keys })),
+            { keys },
+          ),
     );
     if (entries.length > 0) replies.push([key, entries]);
   }
@@ -152,7 +155,7 @@ type Reader = {
 function readNew({ stream, groups, group, wanted, wall }: Reader): Reply[] {
   const { consumer: name, isAcknowledged } = wanted;
   const unread = stream.range(group.lastId + 1n, highestId, countFor(stream, wanted));
-  const entries = fitting(unread, wanted);
+  const entries = entriesWithinLimit(unread, wanted);
   if (entries.length === 0) return [];
   const { firstId } = stream;
   for (const { id } of entries) {
@@ -163,8 +166,8 @@ function readNew({ stream, groups, group, wanted, wall }: Reader): Reply[] {
     // ⚑ group-delivers-once
     group.lastId = id;
     if (isAcknowledged) continue;
-    groups.settle(group.name, id);
-    groups.putPending(group.name, { id, consumer: name, givenAt: wall, times: 1 });
+    groups.removePending(group.name, id);
+    groups.putPending(group.name, { id, consumer: name, deliveredAt: wall, deliveryCount: 1 });
   }
   groups.put(group);
   const added = isAcknowledged ? 0 : entries.length;
@@ -192,7 +195,11 @@ function readPending({ groups, group, wanted, wall, stream }: Reader, from: Stre
     if (entry === undefined) replies.push([idText(one.id), { kind: "no-list" }]);
     else {
       replies.push(entryReply(entry));
-      groups.putPending(group.name, { ...one, givenAt: wall, times: one.times + 1 });
+      groups.putPending(group.name, {
+        ...one,
+        deliveredAt: wall,
+        deliveryCount: one.deliveryCount + 1,
+      });
     }
   }
   groups.putConsumer(group.name, { name, seenAt: wall, activeAt, pending });

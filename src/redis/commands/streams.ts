@@ -60,7 +60,7 @@ function trimOptions(args: Args, at: number): TrimOptions & { readonly next: num
     throw new CommandError("ERR syntax error, LIMIT cannot be used without the special ~ option");
   }
   const max = limit >= 0 ? limit : isApproximate ? approximateTrimMax : 0;
-  return { trim: keeps && { keeps, isRough: isApproximate, limit: max }, mustExist, next };
+  return { trim: keeps && { keeps, isApproximate, limit: max }, mustExist, next };
 }
 
 function add(items: Items, args: Args): Reply {

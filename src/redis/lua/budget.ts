@@ -18,7 +18,7 @@ export class ScriptLimitError extends Error {
 const defaultBytesMax = 32 * 1024 * 1024;
 const backgroundBytesMax = 256 * 1024 * 1024;
 /**
- * The instruction limit corresponds to tens of milliseconds. The time limit covers slow
+ * The instruction limit corresponds to about ten milliseconds. The time limit covers slow
  * instructions, such as commands.
  */
 const defaults = { instructions: 250_000, ms: 500 };

@@ -67,7 +67,7 @@ export function useDoublesOnly(require: NodeJS.Require): void {
 }
 
 /** Makes libraries truncate numbers where they need an integer. */
-export function cutOffFractions(require: NodeJS.Require): void {
+export function truncateFractions(require: NodeJS.Require): void {
   const api = require("fengari/src/lapi.js") as Api;
   const checks = require("fengari/src/lauxlib.js") as Arguments;
   checks.luaL_checkinteger = (state, index) => {

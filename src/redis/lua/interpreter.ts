@@ -8,7 +8,7 @@ import { fromUtf8, utf8 } from "../../base/bytes.js";
 import { textOf } from "../types/args.js";
 import type { ScriptBudget } from "./budget.js";
 import { useLua51Dialect } from "./dialect.js";
-import { cutOffFractions, useDoublesOnly } from "./doubles.js";
+import { truncateFractions, useDoublesOnly } from "./doubles.js";
 import { formatNumber } from "./number-format.js";
 import { type Table, tuneInterpreter } from "./tuning.js";
 
@@ -78,7 +78,7 @@ type Elements = {
   lua_seti(state: LuaState, index: number, at: number): void;
 };
 /** The `table` library's functions for concatenating strings. */
-type Joining = {
+type BufferApi = {
   luaL_addlstring(buffer: object, text: Uint8Array, length: number): void;
   luaL_addvalue(buffer: { readonly L: LuaState }): void;
 };
@@ -96,7 +96,7 @@ type Errors = { luaG_runerror(state: LuaState, text: Uint8Array): never };
 type Tables = { luaH_setfrom(state: LuaState, table: Table, key: object, value: object): void };
 
 /** Instructions are counted in batches of this size. */
-const portion = 100;
+const instructionBatch = 100;
 /** Bytes of strings that count as one instruction. */
 const bytesPerInstruction = 256;
 /** Elements that the library `table` reads or writes in the time of one instruction. */
@@ -116,11 +116,11 @@ export function spend(bytes: number): void {
 
 /** Charges for text that a library function processes. */
 export function spendText(bytes: number): void {
-  if (bytes >= bytesPerInstruction) spendSteps(Math.floor(bytes / bytesPerInstruction));
+  if (bytes >= bytesPerInstruction) spendInstructions(Math.floor(bytes / bytesPerInstruction));
 }
 
 /** Charges a library function's internal work as this many instructions. */
-export function spendSteps(instructions: number): void {
+export function spendInstructions(instructions: number): void {
   budget?.spendInstructions(instructions);
 }
 
@@ -135,7 +135,7 @@ export function numberText(value: number, precision = 14): string {
   const isShort = Number.isInteger(value) && Math.abs(value) < 10 ** precision;
   if (isShort && !Object.is(value, -0)) return String(value);
   // Exact digits take some microseconds.
-  spendSteps(instructionsPerFraction);
+  spendInstructions(instructionsPerFraction);
   return formatNumber(value, { kind: "g", flags: "", precision }, 0);
 }
 
@@ -168,7 +168,7 @@ function load(): { readonly lua: Lua; readonly lauxlib: Auxiliary; readonly lual
   useDoublesOnly(require);
   tuneInterpreter(require);
   meterTableLibrary(require);
-  cutOffFractions(require);
+  truncateFractions(require);
   useLua51Dialect(require);
   const tables = require("fengari/src/ltable.js") as Tables;
   const { luaH_setfrom: assign } = tables;
@@ -188,15 +188,15 @@ function meterTableLibrary(require: NodeJS.Require): void {
   const elements = require("fengari/src/lapi.js") as Elements;
   const { lua_geti: read, lua_seti: write } = elements;
   elements.lua_geti = (state, index, at) => {
-    spendSteps(1 / elementsPerInstruction);
+    spendInstructions(1 / elementsPerInstruction);
     return read(state, index, at);
   };
   elements.lua_seti = (state, index, at) => {
-    spendSteps(1 / elementsPerInstruction);
+    spendInstructions(1 / elementsPerInstruction);
     write(state, index, at);
   };
   // It also concatenates them before the result is charged as a string.
-  const joining = require("fengari/src/lauxlib.js") as Joining;
+  const joining = require("fengari/src/lauxlib.js") as BufferApi;
   const { luaL_addlstring: addText, luaL_addvalue: addValue } = joining;
   joining.luaL_addlstring = (buffer, text, length) => {
     spendText(length);
@@ -223,10 +223,10 @@ export function setSealed(state: LuaState, index: number, isSealed: boolean): vo
  * Runs Lua code under a resource budget.
  * @throws {ScriptLimitError} when the script exceeds its budget
  */
-export function limited<T>(state: LuaState, given: ScriptBudget, run: () => T): T {
+export function runWithBudget<T>(state: LuaState, given: ScriptBudget, run: () => T): T {
   const count = (): void => {
     try {
-      given.spendInstructions(portion);
+      given.spendInstructions(instructionBatch);
       given.checkTime();
     } catch (error) {
       // A script may catch errors, so make every further instruction fail.
@@ -235,7 +235,7 @@ export function limited<T>(state: LuaState, given: ScriptBudget, run: () => T): 
     }
   };
   budget = given;
-  lua.lua_sethook(state, count, lua.LUA_MASKCOUNT, portion);
+  lua.lua_sethook(state, count, lua.LUA_MASKCOUNT, instructionBatch);
   try {
     const result = run();
     if (given.exceeded !== undefined) throw given.exceeded;
@@ -253,7 +253,7 @@ const instructionsPerValue = 4;
  * would make a library function loop forever.
  */
 export function makeRoom(state: LuaState): void {
-  spendSteps(instructionsPerValue);
+  spendInstructions(instructionsPerValue);
   if (!lua.lua_checkstack(state, 16)) failLua(state, "reached lua stack limit");
 }
 

@@ -9,7 +9,7 @@ import {
   lua,
   makeRoom,
   numberText,
-  spendSteps,
+  spendInstructions,
   spendText,
   typeName,
 } from "./interpreter.js";
@@ -103,7 +103,7 @@ function listLength(state: LuaState, index: number, { sparse }: Settings): numbe
   let [count, last] = [0, 0];
   lua.lua_pushnil(state);
   while (lua.lua_next(state, index) !== 0) {
-    spendSteps(1);
+    spendInstructions(1);
     lua.lua_pop(state, 1);
     const key = lua.lua_type(state, -1) === lua.LUA_TNUMBER ? lua.lua_tonumber(state, -1) : 0;
     if (!Number.isInteger(key) || key < 1) {
@@ -186,7 +186,12 @@ function writeTable(state: LuaState, index: number, how: Parameters<typeof write
 }
 
 /** Reads an optional numeric argument of a setting. */
-function given(state: LuaState, index: number, present: number, [min, max]: [number, number]) {
+function optionalNumber(
+  state: LuaState,
+  index: number,
+  present: number,
+  [min, max]: [number, number],
+) {
   if (lua.lua_type(state, index) !== lua.LUA_TNUMBER) return present;
   const value = lua.lua_tonumber(state, index);
   if (Number.isInteger(value) && value >= min && value <= max) return value;
@@ -204,7 +209,7 @@ export function resetJson(): void {
 const setting =
   (name: "encodeDepthMax" | "decodeDepthMax" | "precision", max: number) =>
   (state: LuaState): number => {
-    settings[name] = given(state, 1, settings[name], [1, max]);
+    settings[name] = optionalNumber(state, 1, settings[name], [1, max]);
     lua.lua_pushnumber(state, settings[name]);
     return 1;
   };
@@ -236,8 +241,8 @@ export const jsonFunctions: Readonly<Record<string, (state: LuaState) => number>
   encode_sparse_array(state) {
     const { sparse } = settings;
     if (lua.lua_gettop(state) > 0) sparse.isConverted = lua.lua_toboolean(state, 1);
-    sparse.ratio = given(state, 2, sparse.ratio, [0, 2 ** 31]);
-    sparse.safe = given(state, 3, sparse.safe, [0, 2 ** 31]);
+    sparse.ratio = optionalNumber(state, 2, sparse.ratio, [0, 2 ** 31]);
+    sparse.safe = optionalNumber(state, 3, sparse.safe, [0, 2 ** 31]);
     lua.lua_pushboolean(state, sparse.isConverted);
     lua.lua_pushnumber(state, sparse.ratio);
     lua.lua_pushnumber(state, sparse.safe);

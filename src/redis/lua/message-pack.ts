@@ -9,7 +9,7 @@ const depthMax = 16;
 const two32 = 2 ** 32;
 
 /** Writes a big-endian number, as MessagePack requires. */
-function big(writer: Writer, value: number | bigint, bytes: number): void {
+function writeBigEndian(writer: Writer, value: number | bigint, bytes: number): void {
   let rest = BigInt.asUintN(bytes * 8, BigInt(value));
   const digits: number[] = [];
   for (let left = bytes; left > 0; left--) {
@@ -32,7 +32,7 @@ function head(
   else {
     const isShort = length <= 0xffff;
     writer.u8(first + (hasByte ? 1 : 0) + (isShort ? 0 : 1));
-    big(writer, length, isShort ? 2 : 4);
+    writeBigEndian(writer, length, isShort ? 2 : 4);
   }
 }
 
@@ -58,7 +58,7 @@ function writeNumber(writer: Writer, value: number): void {
   const size = value < 0 ? -value - 1 : Math.floor(value / 2);
   const power = size < 0x80 ? 0 : size < 0x8000 ? 1 : size < two32 / 2 ? 2 : 3;
   writer.u8((value < 0 ? 0xd0 : 0xcc) + power);
-  big(writer, value, 2 ** power);
+  writeBigEndian(writer, value, 2 ** power);
 }
 
 /** The length of a table whose keys are 1, 2, 3…; undefined if it has others. */

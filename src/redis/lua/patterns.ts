@@ -134,7 +134,7 @@ export class PatternSearch {
       if (repeated === star || repeated === plus) {
         return this.#max(offset, { at, end, least: repeated === plus ? 1 : 0 });
       }
-      if (repeated === minus) return this.#fewest(offset, at, end);
+      if (repeated === minus) return this.#lazyMatch(offset, at, end);
       const fits = this.#fits(offset, at, end);
       if (repeated === questionMark) {
         const longer = fits ? this.#match(offset + 1, end + 1) : undefined;
@@ -207,7 +207,7 @@ export class PatternSearch {
     return undefined;
   }
 
-  #fewest(start: number, at: number, end: number): number | undefined {
+  #lazyMatch(start: number, at: number, end: number): number | undefined {
     for (let offset = start; ; offset++) {
       const matchEnd = this.#match(offset, end + 1);
       if (matchEnd !== undefined) return matchEnd;
@@ -236,8 +236,8 @@ export class PatternSearch {
   /** Balanced brackets (%b), frontiers (%f) and back references (%1). */
   #special(offset: number, at: number, kind: number): number | undefined {
     if (kind === code("b")) return this.#balanced(offset, at + 2);
-    if (kind === code("f")) return this.#isBorder(offset, at + 2) ? offset : undefined;
-    return this.#again(offset, kind - code("1"));
+    if (kind === code("f")) return this.#isFrontier(offset, at + 2) ? offset : undefined;
+    return this.#backReference(offset, kind - code("1"));
   }
 
   #balanced(offset: number, at: number): number | undefined {
@@ -260,7 +260,7 @@ export class PatternSearch {
   /**
    * Whether this offset is a frontier of the set. The text is treated as surrounded by NUL bytes.
    */
-  #isBorder(offset: number, at: number): boolean {
+  #isFrontier(offset: number, at: number): boolean {
     if (this.#pattern[at] !== openSet) {
       throw new PatternError("missing '[' after '%f' in pattern");
     }
@@ -269,7 +269,7 @@ export class PatternSearch {
     return !this.#isInSet(before, at, last) && this.#isInSet(here, at, last);
   }
 
-  #again(offset: number, index: number): number | undefined {
+  #backReference(offset: number, index: number): number | undefined {
     const group = this.#captures[index];
     if (group === undefined || group.isOpen) {
       throw new PatternError("invalid capture index");

@@ -13,13 +13,13 @@ import {
   failLua,
   type LuaState,
   lauxlib,
-  limited,
   lua,
   lualib,
   pushCpuSeconds,
+  runWithBudget,
   setSealed,
   spend,
-  spendSteps,
+  spendInstructions,
 } from "./interpreter.js";
 import { jsonFunctions, jsonNull, resetJson } from "./json.js";
 import { mathFunctions } from "./math-library.js";
@@ -40,7 +40,7 @@ export type Script = {
   readonly args: Args;
 };
 
-export type ScriptWorld = {
+export type ScriptEnvironment = {
   /**
    * Runs a command. Errors are returned as replies; an exception aborts and rolls back the script.
    */
@@ -51,7 +51,7 @@ export type ScriptWorld = {
 };
 
 /** The context of the `redis` library while a script runs. */
-type Run = ScriptMode & Pick<ScriptWorld, "call" | "permits">;
+type Run = ScriptMode & Pick<ScriptEnvironment, "call" | "permits">;
 const noRun: Run = { version: 2, call: () => null, permits: () => 0 };
 let run = noRun;
 
@@ -89,7 +89,7 @@ class Interpreter {
       return 0;
     });
     lua.lua_pushjsfunction(state, () => {
-      spendSteps(instructionsPerError);
+      spendInstructions(instructionsPerError);
       return 0;
     });
     lua.lua_call(state, 3, 1);
@@ -150,7 +150,7 @@ export function checkScript(source: Uint8Array, sha: string): void {
  * Runs a script.
  * @throws {CommandError} when the script fails; its effects must then be discarded
  */
-export function runScript(script: Script, world: ScriptWorld): Reply {
+export function runScript(script: Script, environment: ScriptEnvironment): Reply {
   interpreter ??= new Interpreter();
   const { state } = interpreter;
   let fatal: unknown;
@@ -166,11 +166,11 @@ export function runScript(script: Script, world: ScriptWorld): Reply {
         return errorReply("ERR the script failed");
       }
     };
-  run = { version: 2, call: guarded(world.call), permits: guarded(world.permits) };
+  run = { version: 2, call: guarded(environment.call), permits: guarded(environment.permits) };
   resetJson();
   try {
     interpreter.compile(script);
-    const reply = limited(state, world.budget, () => {
+    const reply = runWithBudget(state, environment.budget, () => {
       lua.lua_pushvalue(state, 1);
       pushTable(state, script.keys);
       pushTable(state, script.args);

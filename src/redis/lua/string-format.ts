@@ -2,7 +2,14 @@
 
 import { emptyBytes } from "../../base/bytes.js";
 import { bytesOf, textOf } from "../types/args.js";
-import { failAtLine, type LuaState, lauxlib, lua, spendSteps, spendText } from "./interpreter.js";
+import {
+  failAtLine,
+  type LuaState,
+  lauxlib,
+  lua,
+  spendInstructions,
+  spendText,
+} from "./interpreter.js";
 import { type Conversion, formatNumber, isNumberKind } from "./number-format.js";
 
 /** The cost of one conversion, in instructions. */
@@ -16,7 +23,7 @@ export function format(state: LuaState): number {
   const text = textOf(pattern).replace(
     /%([-+ #0]{0,5})(\d{0,2})(?:\.(\d{0,2}))?(.?)/gs,
     (all, flags: string, width: string, digits: string | undefined, kind: string) => {
-      spendSteps(instructionsPerConversion);
+      spendInstructions(instructionsPerConversion);
       if (all === "%%") return "%";
       const precision = digits === undefined ? undefined : Number(digits);
       return converted(state, ++index, { kind, flags, precision }, Number(width));

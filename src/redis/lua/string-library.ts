@@ -7,7 +7,7 @@ import {
   type LuaState,
   lua,
   makeRoom,
-  spendSteps,
+  spendInstructions,
   spendText,
   typeName,
 } from "./interpreter.js";
@@ -20,7 +20,7 @@ const caret = "^".charCodeAt(0);
 const percent = "%".charCodeAt(0);
 const zero = "0".charCodeAt(0);
 /** Characters that have a special meaning in patterns. */
-const signs: ReadonlySet<number> = new Set(Buffer.from("^$*+?.([%-"));
+const specialCharacters: ReadonlySet<number> = new Set(Buffer.from("^$*+?.([%-"));
 /** Steps of a search that count as one instruction. */
 const stepsPerInstruction = 8;
 
@@ -38,12 +38,12 @@ function textArgument(state: LuaState, index: number, name: string): Uint8Array 
 function counter(): () => void {
   let steps = 0;
   return () => {
-    if (++steps % (64 * stepsPerInstruction) === 0) spendSteps(64);
+    if (++steps % (64 * stepsPerInstruction) === 0) spendInstructions(64);
   };
 }
 
 /** Runs a search, turning an invalid pattern into a script error. */
-function searching<T>(state: LuaState, run: () => T): T {
+function withPatternErrors<T>(state: LuaState, run: () => T): T {
   try {
     return run();
   } catch (error) {
@@ -83,7 +83,7 @@ function startOf(state: LuaState, { length }: Uint8Array): number {
 }
 
 function isPlain(pattern: Uint8Array): boolean {
-  return !pattern.some((byte) => signs.has(byte));
+  return !pattern.some((byte) => specialCharacters.has(byte));
 }
 
 const find: Run = (state) => {
@@ -100,7 +100,7 @@ const find: Run = (state) => {
     }
     return start < 0 ? 1 : 2;
   }
-  return searching(state, () => {
+  return withPatternErrors(state, () => {
     const match = search(text, pattern, from);
     if (match === undefined) {
       lua.lua_pushnil(state);
@@ -116,7 +116,7 @@ const find: Run = (state) => {
 const match: Run = (state) => {
   const text = textArgument(state, 1, "match");
   const pattern = textArgument(state, 2, "match");
-  return searching(state, () => {
+  return withPatternErrors(state, () => {
     const match = search(text, pattern, startOf(state, text));
     if (match === undefined) {
       lua.lua_pushnil(state);
@@ -131,7 +131,7 @@ const gmatch: Run = (state) => {
   const pattern = textArgument(state, 2, "gmatch").slice();
   let from = 0;
   lua.lua_pushjsfunction(state, (at) =>
-    searching(at, () => {
+    withPatternErrors(at, () => {
       const one = new PatternSearch(text, pattern, counter());
       for (let start = from; start <= text.length; start++) {
         const end = one.at(start);
@@ -147,7 +147,7 @@ const gmatch: Run = (state) => {
 };
 
 /** Returns the replacement's parts, with captures such as `%1` substituted. */
-function filled(
+function expandReplacement(
   state: LuaState,
   text: Uint8Array,
   replacement: Uint8Array,
@@ -175,7 +175,7 @@ function filled(
 }
 
 /** Gets a match's replacement from the third argument, a table or a function. */
-function looked(
+function lookUpReplacement(
   state: LuaState,
   text: Uint8Array,
   [whole, captures]: readonly [Capture, readonly Capture[]],
@@ -211,7 +211,7 @@ const gsub: Run = (state) => {
   const replacement = isText ? textArgument(state, 3, "gsub") : emptyBytes;
   const max = lua.lua_type(state, 4) > 0 ? lua.lua_tonumber(state, 4) : Number.POSITIVE_INFINITY;
   const isFixed = pattern[0] === caret;
-  return searching(state, () => {
+  return withPatternErrors(state, () => {
     const one = new PatternSearch(text, pattern, counter());
     const pieces: Uint8Array[] = [];
     let [count, offset, retained] = [0, 0, 0];
@@ -223,7 +223,9 @@ const gsub: Run = (state) => {
         const captured = [whole, one.capturesOrWhole(offset, end)] as const;
         pieces.push(text.subarray(retained, offset));
         pieces.push(
-          ...(isText ? filled(state, text, replacement, captured) : looked(state, text, captured)),
+          ...(isText
+            ? expandReplacement(state, text, replacement, captured)
+            : lookUpReplacement(state, text, captured)),
         );
         retained = end;
       }

@@ -37,17 +37,17 @@ export type ScriptMode = { version: RespVersion };
 /** A missing value is `false` in RESP2 and `nil` in RESP3. */
 export function pushReply(state: LuaState, reply: Reply, mode: ScriptMode): void {
   makeRoom(state);
-  if (reply === null) pushNothing(state, mode);
+  if (reply === null) pushNull(state, mode);
   else if (typeof reply === "number") lua.lua_pushnumber(state, reply);
   else if (typeof reply === "bigint") lua.lua_pushnumber(state, Number(reply));
   else if (typeof reply === "string") lua.lua_pushstring(state, utf8(reply));
   else if (reply instanceof Uint8Array) lua.lua_pushstring(state, reply);
   else if (isList(reply)) pushList(state, reply, mode);
-  else if (mode.version === 3) pushThird(state, reply, mode);
+  else if (mode.version === 3) pushResp3(state, reply, mode);
   else pushRare(state, reply, mode);
 }
 
-function pushNothing(state: LuaState, { version }: ScriptMode): void {
+function pushNull(state: LuaState, { version }: ScriptMode): void {
   if (version === 3) lua.lua_pushnil(state);
   else lua.lua_pushboolean(state, false);
 }
@@ -84,13 +84,13 @@ function pushRare(state: LuaState, reply: Rare, mode: ScriptMode): void {
       return;
     case "no-list":
     case "encoded":
-      pushNothing(state, mode);
+      pushNull(state, mode);
       return;
   }
 }
 
 /** RESP3-only types become tables with a single field that names the type. */
-function pushThird(state: LuaState, reply: Rare, mode: ScriptMode): void {
+function pushResp3(state: LuaState, reply: Rare, mode: ScriptMode): void {
   if (reply.kind === "boolean") lua.lua_pushboolean(state, reply.value);
   else if (reply.kind === "pairs") pushList(state, reply.entries, mode);
   else if (reply.kind === "double") {

@@ -89,7 +89,7 @@ export class RdbInput {
     if (first !== 0xc3) return this.bytes(Number(this.#lengthAfter(first)));
     const [packed, size] = [this.length(), this.length()];
     if (size > Math.min(this.#expandedBytesMax, packed * expansionMax)) throw damagedCompression();
-    return expanded(this.bytes(packed), size);
+    return decompressLzf(this.bytes(packed), size);
   }
 
   /** CRC-64/Jones of all bytes before a position. */
@@ -125,7 +125,7 @@ export class RdbInput {
 }
 
 /** LZF: runs of literal bytes, and references to what was produced before. */
-function expanded(packed: Buffer, size: number): Buffer {
+function decompressLzf(packed: Buffer, size: number): Buffer {
   const bytes = Buffer.allocUnsafe(size);
   let filled = 0;
   for (let at = 0; at < packed.length; ) {

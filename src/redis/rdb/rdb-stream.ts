@@ -73,9 +73,12 @@ function consumersIn(input: RdbInput, form: number): Pick<ConsumerGroup, "consum
     const bytes = input.bytes(16);
     return `${bytes.readBigUInt64BE(0)}-${bytes.readBigUInt64BE(8)}`;
   };
-  const delivered = new Map<string, { readonly givenAt: number; readonly deliveries: number }>();
+  const delivered = new Map<
+    string,
+    { readonly deliveredAt: number; readonly deliveries: number }
+  >();
   for (let count = input.length(); count > 0; count--) {
-    delivered.set(rawId(), { givenAt: input.time(), deliveries: input.length() });
+    delivered.set(rawId(), { deliveredAt: input.time(), deliveries: input.length() });
   }
   const consumers: Buffer[] = [];
   const pending: PendingEntry[] = [];
@@ -84,7 +87,7 @@ function consumersIn(input: RdbInput, form: number): Pick<ConsumerGroup, "consum
       const id = rawId();
       const entry = delivered.get(id);
       if (entry === undefined) throw malformed();
-      pending.push({ consumer, id, ...entry, idleMs: input.wall() - entry.givenAt });
+      pending.push({ consumer, id, ...entry, idleMs: input.wall() - entry.deliveredAt });
     }
   }
   for (let left = input.length(); left > 0; left--) {

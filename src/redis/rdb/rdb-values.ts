@@ -19,7 +19,7 @@ export type Vendor = "Redis" | "Valkey";
 /** @throws {NotCopyable} after it has read the whole value */
 type ValueReader = (input: RdbInput) => Iterable<Part>;
 
-const fieldsAtOnce = 500;
+const fieldBatchSize = 500;
 
 function* counted<T>(input: RdbInput, read: () => T): Iterable<T> {
   for (let left = input.length(); left > 0; left--) yield read();
@@ -78,7 +78,7 @@ function listNode(input: RdbInput): Buffer[] {
 function* expiring({ wall }: RdbInput, fields: Iterable<Field>): Iterable<Part> {
   const some: Field[] = [];
   for (const field of fields) {
-    if (some.push(field) === fieldsAtOnce) yield* fieldParts(some.splice(0), wall());
+    if (some.push(field) === fieldBatchSize) yield* fieldParts(some.splice(0), wall());
   }
   yield* fieldParts(some, wall());
 }

@@ -16,7 +16,7 @@ export type StoredValue = {
   readonly key: Uint8Array;
   /** A new view of the same items. */
   readonly items: () => Items;
-  readonly elementsAtOnce: number;
+  readonly batchSize: number;
 };
 
 /** Redis' default for `stream-node-max-entries`. */
@@ -24,7 +24,7 @@ const nodeEntriesMax = 100;
 const hasFirstFields = 2;
 const unknownCount = 2n ** 64n - 1n;
 
-export function writeStream(output: RdbOutput, { key, items, elementsAtOnce }: StoredValue): void {
+export function writeStream(output: RdbOutput, { key, items, batchSize }: StoredValue): void {
   const open = (): Stream => {
     const opened = openStream(items(), key);
     assert(opened !== undefined, "an encoded stream exists");
@@ -32,7 +32,7 @@ export function writeStream(output: RdbOutput, { key, items, elementsAtOnce }: S
   };
   const stream = open();
   const { length } = stream;
-  const perNode = Math.min(nodeEntriesMax, elementsAtOnce);
+  const perNode = Math.min(nodeEntriesMax, batchSize);
   output.length(Math.ceil(length / perNode));
   for (let index = 0; index < length; index += perNode) {
     const count = Math.min(perNode, length - index);
@@ -77,8 +77,8 @@ function writeGroup(output: RdbOutput, { name, lastId, entriesRead }: Group, gro
   output.length(entriesRead ?? unknownCount).length(groups.pendingCount(name));
   const consumers = groups.consumers(name);
   const claims = new Map(consumers.map((consumer) => [consumer.name, [] as StreamId[]]));
-  for (const { id, consumer, givenAt, times } of groups.pendingFrom(name, lowestId)) {
-    output.raw(idBytes(id)).time(givenAt).length(times);
+  for (const { id, consumer, deliveredAt, deliveryCount } of groups.pendingFrom(name, lowestId)) {
+    output.raw(idBytes(id)).time(deliveredAt).length(deliveryCount);
     claims.get(consumer)?.push(id);
   }
   output.length(consumers.length);

@@ -100,12 +100,12 @@ function counted<E>(
 }
 
 function* elementsOf<E>(
-  { items, elementsAtOnce }: StoredValue,
+  { items, batchSize }: StoredValue,
   open: (items: Items) => Elements<E>,
 ): Iterable<E> {
-  for (let at = 0, length = 1; at < length; at += elementsAtOnce) {
+  for (let at = 0, length = 1; at < length; at += batchSize) {
     const elements = open(items());
     length = lengthOf(elements);
-    yield* elements.from(at, Math.min(elementsAtOnce, length - at));
+    yield* elements.from(at, Math.min(batchSize, length - at));
   }
 }

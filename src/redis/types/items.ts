@@ -42,7 +42,7 @@ import { type StreamTrees, streamTrees, WholeTrees } from "./streams/trees.js";
 import { Work } from "./work.js";
 
 /** Larger collections are paged: decoding this many bytes costs as much as updating a few pages. */
-const wholeBytesMax = 1536;
+const inlineBytesMax = 1536;
 /** Below cluster version 4, the largest collection that can be converted to pages. */
 const newBytesMax = limits.stepBytesMax * 0.8;
 /** Reading a smaller value is part of a command's usual cost. */
@@ -77,7 +77,7 @@ type ItemsOptions = {
   readonly isWatched?: boolean;
   /** Whether {@link Items.ran} must return the keys that a command has changed. */
   readonly isAnnounced?: boolean;
-  readonly isTogether?: boolean;
+  readonly isOneSlot?: boolean;
   /** See {@link Work}. */
   readonly elementsMax?: number;
   readonly slice?: number | undefined;
@@ -97,7 +97,7 @@ export class Items {
     | { readonly from: number; readonly most: number; total: number; count: number }
     | undefined;
   /** The number of the current command. */
-  #turn = 0;
+  #commandNumber = 0;
   #charged: Uint8Array | undefined;
   /** The trees that were stored last, which the next command of a pipeline need not decode. */
   #stored: { readonly value: Uint8Array; readonly trees: Trees } | undefined;
@@ -108,16 +108,16 @@ export class Items {
   readonly #changedByCommand: Map<string, ChangedKey> | undefined;
 
   /** Whether all keys of the database are in one slot. */
-  readonly isTogether: boolean;
+  readonly isOneSlot: boolean;
   readonly work: Work;
   readonly random: Random;
 
   constructor(items: StepItems, wall: number, options: ItemsOptions) {
-    const { isWatched, isAnnounced, isTogether = false, elementsMax } = options;
+    const { isWatched, isAnnounced, isOneSlot = false, elementsMax } = options;
     this.#items = items;
     this.wall = wall;
     this.random = options.random;
-    this.isTogether = isTogether;
+    this.isOneSlot = isOneSlot;
     this.work = new Work(elementsMax ?? Number.POSITIVE_INFINITY, options.slice);
     this.#read = isWatched ? new Map() : undefined;
     this.#changed = isWatched ? new Map() : undefined;
@@ -134,8 +134,9 @@ export class Items {
    * @param keys the keys that the command read
    */
   ran(keys: readonly Uint8Array[] | undefined): readonly ChangedKey[] | undefined {
-    if (keys !== undefined) for (const key of keys) this.#read?.set(textOf(key), this.#turn);
-    this.#turn++;
+    if (keys !== undefined)
+      for (const key of keys) this.#read?.set(textOf(key), this.#commandNumber);
+    this.#commandNumber++;
     if (!this.#changedByCommand?.size) return undefined;
     const changed = [...this.#changedByCommand.values()];
     this.#changedByCommand.clear();
@@ -152,7 +153,7 @@ export class Items {
    * slots
    */
   requireSameSlot(key: Uint8Array, other: Uint8Array): void {
-    if (!this.isTogether && slotOf(key) !== slotOf(other)) throw unsupported(crossSlot);
+    if (!this.isOneSlot && slotOf(key) !== slotOf(other)) throw unsupported(crossSlot);
   }
 
   /** The state of the keys that commands have read or changed. */
@@ -421,7 +422,7 @@ export class Items {
     const isPacked = collection instanceof Packed && collection.decoded === undefined;
     const value = isPacked ? collection.bytes : form.encode(wholeOf(collection));
     const isSmall =
-      value.length <= wholeBytesMax ||
+      value.length <= inlineBytesMax ||
       (this.#fitsInline(key, value) && form.staysInline?.(value, collection.size) === true) ||
       // A value stored by an older release may be too large to be rewritten in one step.
       (value.length * form.copies > newBytesMax && !this.#items.hasLargeRecords);
@@ -518,7 +519,7 @@ export class Items {
   /** Call this before a key is changed. */
   #record(key: Uint8Array): void {
     this.isChanged = true;
-    this.#changed?.set(textOf(key), this.#turn);
+    this.#changed?.set(textOf(key), this.#commandNumber);
     if (this.#changedByCommand?.has(textOf(key)) !== false) return;
     this.#changedByCommand.set(textOf(key), {
       key,

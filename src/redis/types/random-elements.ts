@@ -30,7 +30,7 @@ function* repeating(size: number, random: Random): Generator<number> {
  * With a negative count, an element may appear several times.
  * @throws {CacheError} when there are too many elements for one step
  */
-export function someOf<E>(
+export function sample<E>(
   elements: Elements<E>,
   count: number,
   { work, random }: { readonly work: Work; readonly random: Random },

@@ -56,7 +56,7 @@ function nameBound(arg: Uint8Array | undefined): Bound<string> | "-" | "+" {
 }
 
 /** The ranks of the first member within two bounds, and of the first member above them. */
-function bordersOf(
+function rankBoundsOf(
   by: "score" | "name",
   minimum: Uint8Array | undefined,
   maximum: Uint8Array | undefined,
@@ -91,7 +91,7 @@ export function partOf({
       return { index: isReverse ? size - index - count : index, count };
     };
   }
-  const borders = isReverse ? bordersOf(by, to, from) : bordersOf(by, from, to);
+  const borders = isReverse ? rankBoundsOf(by, to, from) : rankBoundsOf(by, from, to);
   return (scores) => {
     const [first, last] = borders(scores);
     const length = Math.max(0, last - first);

@@ -23,7 +23,7 @@ type Basis = {
   readonly basisIndex: number;
 };
 
-type Dated = { readonly asOf?: cache.v1.AsOf.$Properties | null | undefined };
+type WithAsOf = { readonly asOf?: cache.v1.AsOf.$Properties | null | undefined };
 
 export type AdminParts = {
   readonly pool: CallPool;
@@ -74,7 +74,7 @@ export class AdminCalls {
         signal: options.signal,
       },
     );
-    const asOf = asOfOf((reply as Dated).asOf);
+    const asOf = asOfOf((reply as WithAsOf).asOf);
     if (asOf !== undefined) options.onAnswer?.(asOf);
     return reply;
   }
@@ -201,9 +201,10 @@ export class AdminCalls {
         const lastStart = deadline - tryMsMin;
         const { attemptsMax } = settings;
         const input = { attempt, attemptsMax, now: now(), deadline: lastStart };
-        const again = isRetryable(error) && !options.signal?.aborted;
-        const delay = again ? nextDelay(input, backoff) : undefined;
-        if (delay === undefined) throw finalError(again ? (refusal ?? error) : error, uncertain);
+        const shouldRetry = isRetryable(error) && !options.signal?.aborted;
+        const delay = shouldRetry ? nextDelay(input, backoff) : undefined;
+        if (delay === undefined)
+          throw finalError(shouldRetry ? (refusal ?? error) : error, uncertain);
         if (attempt === 1 && answered && how.silent) silent = new Set(await how.silent());
         const others = router.addresses.filter((one) => !silent.has(one));
         if (tried.size >= others.length - 1) tried.clear();

@@ -57,7 +57,11 @@ export class UserAdmin {
     grants: readonly GrantView[] = [],
     options: AdminOptions = {},
   ): Promise<ChangeView> {
-    return this.#parts.change(admin.createUser, { name, grants: grants.map(copied) }, options);
+    return this.#parts.change(
+      admin.createUser,
+      { name, grants: grants.map(grantMessage) },
+      options,
+    );
   }
 
   /** Deletes a user with its roles and tokens. */
@@ -67,13 +71,13 @@ export class UserAdmin {
 
   /** Grants roles to a user. */
   grant(name: string, grants: readonly GrantView[], options: AdminOptions = {}) {
-    const request = { name, add: grants.map(copied), remove: [] };
+    const request = { name, add: grants.map(grantMessage), remove: [] };
     return this.#parts.change(admin.changeGrants, request, options);
   }
 
   /** Removes roles from a user. */
   ungrant(name: string, grants: readonly GrantView[], options: AdminOptions = {}) {
-    const request = { name, add: [], remove: grants.map(copied) };
+    const request = { name, add: [], remove: grants.map(grantMessage) };
     return this.#parts.change(admin.changeGrants, request, options);
   }
 
@@ -115,7 +119,7 @@ export class UserAdmin {
   }
 }
 
-function copied({ role, namespaces }: GrantView): cache.v1.Grant.$Properties {
+function grantMessage({ role, namespaces }: GrantView): cache.v1.Grant.$Properties {
   return { role, namespaces };
 }
 

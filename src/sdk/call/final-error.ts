@@ -30,11 +30,11 @@ function errorOf(failure: CacheError, ended: FailedOperation): CacheError {
   const after = attempts <= 1 ? "" : ` (after ${attempts} attempts)`;
   const options = { cause: failure, details: failure.details };
   if (!isMutation(kind)) {
-    if (refusal !== undefined) return renamed(refusal, after);
+    if (refusal !== undefined) return withSuffix(refusal, after);
     if (failure.code !== "INDETERMINATE") {
       // A read has no effect, so its outcome is never in doubt.
       const { code, message, details, outcome } = failure;
-      if (outcome === "refused") return renamed(failure, after);
+      if (outcome === "refused") return withSuffix(failure, after);
       return new CacheError(code, `${message}${after}`, { cause: failure, details });
     }
     if (failureOf(failure) === undefined) {
@@ -45,17 +45,17 @@ function errorOf(failure: CacheError, ended: FailedOperation): CacheError {
     return new CacheError("DEADLINE_EXCEEDED", text, options);
   }
   const inDoubt = uncertain || failure.outcome === "indeterminate";
-  if (!inDoubt) return renamed(refusal ?? failure, after);
+  if (!inDoubt) return withSuffix(refusal ?? failure, after);
   const refused =
     refusal === undefined || refusal === failure
       ? ""
       : `; another attempt returned ${refusal.code}: ${refusal.message}`;
-  if (failure.outcome === "indeterminate") return renamed(failure, `${refused}${after}`);
+  if (failure.outcome === "indeterminate") return withSuffix(failure, `${refused}${after}`);
   const text = `${kind} may or may not have taken effect: ${failure.message}${refused}${after}`;
   return new CacheError("INDETERMINATE", text, options);
 }
 
-function renamed(failure: CacheError, after: string): CacheError {
+function withSuffix(failure: CacheError, after: string): CacheError {
   if (after === "") return failure;
   const { code, message, details, outcome } = failure;
   return new CacheError(code, `${message}${after}`, { cause: failure, details, outcome });

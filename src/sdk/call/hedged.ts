@@ -21,7 +21,7 @@ export type HedgeOptions = {
  * failed
  */
 export function queryPeers<Reply>(
-  ask: (address: string, timeoutMs: number, signal: AbortSignal) => Promise<Reply>,
+  query: (address: string, timeoutMs: number, signal: AbortSignal) => Promise<Reply>,
   options: HedgeOptions,
 ): Promise<Reply> {
   return new Promise((resolve, reject) => {
@@ -47,7 +47,7 @@ export function queryPeers<Reply>(
       if (over || address === undefined) return;
       open++;
       timer = setTimeout(next, options.hedgeMs);
-      ask(address, Math.max(1, deadline - options.now()), either).then(
+      query(address, Math.max(1, deadline - options.now()), either).then(
         (reply) => finish(() => resolve(reply)),
         (error: unknown) => {
           open--;

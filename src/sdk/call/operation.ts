@@ -89,7 +89,7 @@ export type Seen = {
 export type ReplicaRead = {
   readonly seen?: Seen | undefined;
   /** For a caller that can load the value; receives GetResponse.load_rate. */
-  readonly rated?: (node: string, perSecond: number) => void;
+  readonly onLoadRate?: (node: string, perSecond: number) => void;
 };
 
 /** Fields that only some reads have. */
@@ -169,7 +169,7 @@ export class GetOperation<Value, Result> implements Operation<Result> {
     reply.ageMs = whole.ageMs;
     reply.loadStamp = whole.loadStamp;
     this.#replicaRead?.seen?.note(this.slot, whole.fence?.sequence ?? 0);
-    this.#replicaRead?.rated?.(node, whole.loadRate);
+    this.#replicaRead?.onLoadRate?.(node, whole.loadRate);
     const isHit = whole.status === GetResponse.Status.HIT;
     // A partitioned region may return a value of any age if the namespace allows it.
     const hasValue = isHit || whole.status === GetResponse.Status.STALE;

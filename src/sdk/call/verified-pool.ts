@@ -10,9 +10,9 @@ import { unsentCloseStatus } from "../../stream/unsent.js";
 import { targetOf } from "../../wire/dialing.js";
 import { relayedPaths, relayHeader } from "../../wire/relay.js";
 import type { ClusterMap } from "../map/shard-view.js";
+import { BufferedCall, BufferedStream, type RawCall } from "./buffered-calls.js";
 import { errorOfCloseStatus } from "./call-failure.js";
 import type { ChannelPool } from "./channel-pool.js";
-import { BufferedCall, BufferedStream, type RawCall } from "./held-calls.js";
 import { Identities, type Identity } from "./identities.js";
 import type { NodeHealth } from "./node-health.js";
 
@@ -368,8 +368,9 @@ export class VerifiedPool {
   #endpointsWith(test: (identity: Identity) => boolean): Promise<Target>[] {
     return this.#parts.endpoints.map(async (endpoint) => {
       const identity = await this.#identities.query(endpoint);
-      const isOurs = "node" in identity && identity.clusterId === this.#parts.map().clusterId;
-      return isOurs && test(identity) ? endpoint : unsentCloseStatus("another node");
+      const isSameCluster =
+        "node" in identity && identity.clusterId === this.#parts.map().clusterId;
+      return isSameCluster && test(identity) ? endpoint : unsentCloseStatus("another node");
     });
   }
 

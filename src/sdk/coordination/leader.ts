@@ -5,8 +5,8 @@ import { setTimeout as delay } from "node:timers/promises";
 import { CacheError } from "../../model/cache-error.js";
 import { notify } from "../events.js";
 import type { Key } from "../item-fields.js";
-import type { Ask } from "./ask.js";
 import { type Held, LockCall, type LockOptions, lockSettings } from "./lock.js";
+import type { RequestSender } from "./request-sender.js";
 
 /** Options of `leader`. */
 export type LeaderOptions = Pick<LockOptions, "ttl" | "signal"> & {
@@ -29,7 +29,7 @@ export class Leadership implements AsyncDisposable {
 
   /** @internal */
   constructor(
-    sender: Ask,
+    sender: RequestSender,
     key: Key,
     work: (held: Held) => Promise<unknown> | unknown,
     options: LeaderOptions,

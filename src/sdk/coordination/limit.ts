@@ -5,9 +5,9 @@ import { CacheError } from "../../model/cache-error.js";
 import { limits } from "../../model/limits.js";
 import { RareOperation } from "../call/operation.js";
 import { type CallOptions, callNames } from "../call-options.js";
-import { durationOf, type Key, keyBytes, slotOfKey, wholeNumber } from "../item-fields.js";
-import { type Names, warnOfOptions } from "../unknown-options.js";
-import type { Ask } from "./ask.js";
+import { checkedInteger, durationOf, type Key, keyBytes, slotOfKey } from "../item-fields.js";
+import { type Names, warnUnknownOptions } from "../unknown-options.js";
+import type { RequestSender } from "./request-sender.js";
 
 /** Options of `limit`. */
 export type LimitOptions = CallOptions & {
@@ -33,21 +33,25 @@ export type LimitResult = {
 
 const limitNames: Names<LimitOptions> = { ...callNames, max: true, per: true, cost: true };
 
-export function takeLimit(sender: Ask, key: Key, options: LimitOptions): Promise<LimitResult> {
+export function consumeRateLimit(
+  sender: RequestSender,
+  key: Key,
+  options: LimitOptions,
+): Promise<LimitResult> {
   if (typeof options !== "object" || options === null) {
     return Promise.reject(
       new CacheError("INVALID_ARGUMENT", `limit requires options such as { max: 5, per: "1m" }`),
     );
   }
-  warnOfOptions("limit", options, limitNames);
+  warnUnknownOptions("limit", options, limitNames);
   return sender.run(options, () => {
-    const max = wholeNumber("max", options.max, 1, limits.limitMax);
+    const max = checkedInteger("max", options.max, 1, limits.limitMax);
     const request = {
       namespace: sender.namespace,
       key: keyBytes(key),
       max,
       periodMs: durationOf("per", options.per, 1, limits.ttlMsMax),
-      cost: wholeNumber("cost", options.cost ?? 1, 0, max),
+      cost: checkedInteger("cost", options.cost ?? 1, 0, max),
     };
     return new RareOperation("limit", slotOfKey(key), request, (reply) => {
       const { allowed, remaining, retryAfterMs, resetMs } = reply;

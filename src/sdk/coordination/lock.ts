@@ -11,8 +11,8 @@ import { isAccessError } from "../access-errors.js";
 import { RareOperation } from "../call/operation.js";
 import { type CallOptions, checkCallOptions } from "../call-options.js";
 import { durationOf, type Key, keyBytes, slotOfKey } from "../item-fields.js";
-import { type Names, warnOfOptions } from "../unknown-options.js";
-import type { Ask } from "./ask.js";
+import { type Names, warnUnknownOptions } from "../unknown-options.js";
+import type { RequestSender } from "./request-sender.js";
 
 /** Options of `lock`. Durations are milliseconds, or strings such as "10s". */
 export type LockOptions = {
@@ -64,7 +64,7 @@ export type LockSettings = {
 /** @throws {CacheError} INVALID_ARGUMENT when an option is malformed */
 export function lockSettings(options: LockOptions): LockSettings {
   checkCallOptions(options);
-  warnOfOptions("lock", options, names);
+  warnUnknownOptions("lock", options, names);
   const { ttl, wait, signal } = options;
   return {
     ttlMs: durationOf("ttl", ttl ?? defaultTtlMs, ttlMsMin, limits.ttlMsMax),
@@ -75,7 +75,7 @@ export function lockSettings(options: LockOptions): LockSettings {
 
 /** One use of a lock, from the first request until the release. */
 export class LockCall {
-  readonly #sender: Ask;
+  readonly #sender: RequestSender;
   readonly #key: Key;
   readonly #settings: LockSettings;
   /** Short, because every change of the lock replicates the names of all waiters. */
@@ -83,7 +83,7 @@ export class LockCall {
   /** The `performance.now()` time until which the lock is certainly held. */
   #until = 0;
 
-  constructor(sender: Ask, key: Key, settings: LockSettings) {
+  constructor(sender: RequestSender, key: Key, settings: LockSettings) {
     this.#sender = sender;
     this.#key = key;
     this.#settings = settings;

@@ -3,7 +3,7 @@
 // clock, so the simulator runs it too.
 
 import { ClusterHealth, type ProbeResult } from "./cluster-health.js";
-import { type Change, MissingChanges, type Repetition } from "./missing-changes.js";
+import { type Change, type ChangeReplay, MissingChanges } from "./missing-changes.js";
 
 export type FailoverOptions = {
   readonly clusters: number;
@@ -31,7 +31,7 @@ export type Switch = {
 export type FailoverTask =
   | ({ readonly kind: "switched" } & Switch)
   | { readonly kind: "probe" | "measure"; readonly cluster: number }
-  | { readonly kind: "repeat"; readonly cluster: number; readonly replay: Repetition };
+  | { readonly kind: "repeat"; readonly cluster: number; readonly replay: ChangeReplay };
 
 type Cluster = {
   readonly number: number;
@@ -118,7 +118,7 @@ export class FailoverMachine {
     });
   }
 
-  replayed(cluster: number, replay: Repetition, isApplied: boolean, now: number): void {
+  replayed(cluster: number, replay: ChangeReplay, isApplied: boolean, now: number): void {
     this.#at(cluster).missing.replayed(replay, isApplied, now);
   }
 

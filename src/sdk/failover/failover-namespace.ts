@@ -9,7 +9,7 @@ import { type CallOptions, checkCallOptions, noOptions } from "../call-options.j
 import type { Codec } from "../codec.js";
 import type { LimitOptions, LimitResult } from "../coordination/limit.js";
 import type { InvalidateOptions } from "../invalidator.js";
-import { checkedKey, type Key, listOf, ownKey, tagList } from "../item-fields.js";
+import { checkedKey, copyKey, type Key, listOf, tagList } from "../item-fields.js";
 import type { KeysOptions } from "../key-scanner.js";
 import { DeclinedLoad } from "../load/declined-load.js";
 import {
@@ -104,7 +104,7 @@ class FailoverNamespace<Value> extends WatchedNamespace<Value> {
 
   override async get(given: Key, options: GetOptions = noOptions): Promise<Value | undefined> {
     if (!this.#isLinked()) return super.get(given, options);
-    const key = ownKey(given);
+    const key = copyKey(given);
     const send = (at: Placement) =>
       at.isBypassed ? Promise.resolve(undefined) : this.#in(at).get(key, this.#read(options, at));
     return this.#run("get", options, { keys: [key], send, hits: one });
@@ -112,7 +112,7 @@ class FailoverNamespace<Value> extends WatchedNamespace<Value> {
 
   override async lookup(given: Key, options: GetOptions = noOptions): Promise<Lookup<Value>> {
     if (!this.#isLinked()) return super.lookup(given, options);
-    const key = ownKey(given);
+    const key = copyKey(given);
     const send = async (at: Placement): Promise<Lookup<Value>> => {
       const found = await this.#in(at).lookup(key, this.#read(options, at));
       if (found.status === "HIT" && !at.isBypassed) return markedResult(found, at.cluster);
@@ -128,7 +128,7 @@ class FailoverNamespace<Value> extends WatchedNamespace<Value> {
     options: GetOptions = noOptions,
   ): Promise<(Value | undefined)[]> {
     if (!this.#isLinked()) return super.getMany(given, options);
-    const keys = listOf("keys", given).map(ownKey);
+    const keys = listOf("keys", given).map(copyKey);
     const send = async (at: Placement) =>
       at.isBypassed
         ? keys.map(() => undefined)
@@ -144,7 +144,7 @@ class FailoverNamespace<Value> extends WatchedNamespace<Value> {
     if (!this.#isLinked() || typeof loader !== "function") {
       return super.getOrLoad(given, loader, options);
     }
-    const key = ownKey(given);
+    const key = copyKey(given);
     let hits = 1;
     const send = (at: Placement) => {
       const pinned: Loader<Value> = (context) => {
@@ -165,7 +165,7 @@ class FailoverNamespace<Value> extends WatchedNamespace<Value> {
     if (!this.#isLinked() || typeof loader !== "function") {
       return super.getOrLoadMany(given, loader, options);
     }
-    const keys = listOf("keys", given).map(ownKey) as Name[];
+    const keys = listOf("keys", given).map(copyKey) as Name[];
     let hits = keys.length;
     const send = (at: Placement) => {
       const pinned: ManyLoader<Name, Value> = (missing, context) => {
@@ -185,9 +185,9 @@ class FailoverNamespace<Value> extends WatchedNamespace<Value> {
     options: SetOptions = noOptions,
   ): Promise<SetResult> {
     if (!this.#isLinked()) return super.set(given, value, options);
-    const [key, encoded] = [ownKey(given), new StoredForm(this.#codec, value)];
+    const [key, encoded] = [copyKey(given), new StoredForm(this.#codec, value)];
     const send = async (at: Placement): Promise<SetResult | CacheError> => {
-      const own = optionsIn(at.cluster, timed(options, at));
+      const own = optionsIn(at.cluster, withTimeout(options, at));
       if (own === undefined) return notStored;
       try {
         return markedResult(await this.#setters.of(at.cluster).set(key, encoded, own), at.cluster);
@@ -221,7 +221,7 @@ class FailoverNamespace<Value> extends WatchedNamespace<Value> {
     const all = [...entries].map((entry) => frozenEntry(this.#codec, entry));
     const pairs = all.map(({ pair }) => pair);
     const send = async (at: Placement): Promise<(SetResult | CacheError)[]> => {
-      const own = optionsIn(at.cluster, timed(options, at));
+      const own = optionsIn(at.cluster, withTimeout(options, at));
       if (own === undefined) return pairs.map(() => notStored);
       const results = await this.#setters.of(at.cluster).setMany(pairs, own);
       return results.map((it) => (it instanceof CacheError ? it : markedResult(it, at.cluster)));
@@ -239,20 +239,20 @@ class FailoverNamespace<Value> extends WatchedNamespace<Value> {
 
   override async delete(given: Key, options: CallOptions = noOptions): Promise<boolean> {
     if (!this.#isLinked()) return super.delete(given, options);
-    const key = ownKey(given);
-    const send = (at: Placement) => this.#in(at).delete(key, timed(options, at));
+    const key = copyKey(given);
+    const send = (at: Placement) => this.#in(at).delete(key, withTimeout(options, at));
     const write = { change: () => this.#ofKeys([key]), isForwarded: () => true };
     return this.#run("delete", options, { keys: [key], send, write });
   }
 
   override async touch(given: Key, options: WriteOptions = noOptions): Promise<TouchResult> {
     if (!this.#isLinked()) return super.touch(given, options);
-    const key = ownKey(given);
+    const key = copyKey(given);
     // The bypass ends when the old values have expired, so it must not renew them.
     const send = async (at: Placement) =>
       at.isBypassed
         ? { touched: false, ttlMs: undefined }
-        : this.#in(at).touch(key, timed(options, at));
+        : this.#in(at).touch(key, withTimeout(options, at));
     return this.#run("touch", options, { keys: [key], send });
   }
 
@@ -262,10 +262,13 @@ class FailoverNamespace<Value> extends WatchedNamespace<Value> {
     options: WriteOptions & { readonly initial?: number | undefined } = noOptions,
   ): Promise<IncrementResult> {
     if (!this.#isLinked()) return super.increment(given, delta, options);
-    const key = ownKey(given);
+    const key = copyKey(given);
     const send = async (at: Placement): Promise<IncrementResult> => {
       if (at.isBypassed) throw bypassError(this.name);
-      return markedResult(await this.#in(at).increment(key, delta, timed(options, at)), at.cluster);
+      return markedResult(
+        await this.#in(at).increment(key, delta, withTimeout(options, at)),
+        at.cluster,
+      );
     };
     const isForwarded = (link?: string): boolean => link === "writes";
     const write = { change: () => this.#ofKeys([key]), isForwarded };
@@ -275,8 +278,8 @@ class FailoverNamespace<Value> extends WatchedNamespace<Value> {
   /** Counters are local to each cluster, so there is no change to replay. */
   override async limit(given: Key, options: LimitOptions): Promise<LimitResult> {
     if (!this.#isLinked() || !options) return super.limit(given, options);
-    const key = ownKey(given);
-    const send = (at: Placement) => this.#in(at).limit(key, timed(options, at));
+    const key = copyKey(given);
+    const send = (at: Placement) => this.#in(at).limit(key, withTimeout(options, at));
     return this.#send(options, { keys: [key], send });
   }
 
@@ -285,8 +288,8 @@ class FailoverNamespace<Value> extends WatchedNamespace<Value> {
     options: InvalidateOptions = noOptions,
   ): Promise<Receipt> {
     if (!this.#isLinked()) return super.invalidateKeys(given, options);
-    const keys = listOf("keys", given).map(ownKey);
-    const send = (at: Placement) => this.#in(at).invalidateKeys(keys, timed(options, at));
+    const keys = listOf("keys", given).map(copyKey);
+    const send = (at: Placement) => this.#in(at).invalidateKeys(keys, withTimeout(options, at));
     const write = this.#invalidation("keys", keys.map(nameOf), options);
     return this.#run("invalidateKeys", options, { keys, isList: true, send, write });
   }
@@ -297,14 +300,14 @@ class FailoverNamespace<Value> extends WatchedNamespace<Value> {
   ): Promise<Receipt> {
     if (!this.#isLinked()) return super.invalidateTags(given, options);
     const tags = [...tagList(given, Number.POSITIVE_INFINITY)];
-    const send = (at: Placement) => this.#in(at).invalidateTags(tags, timed(options, at));
+    const send = (at: Placement) => this.#in(at).invalidateTags(tags, withTimeout(options, at));
     const write = this.#invalidation("tags", tags, options);
     return this.#run("invalidateTags", options, { keys: [], send, write });
   }
 
   override async invalidateAll(options: InvalidateOptions = noOptions): Promise<Receipt> {
     if (!this.#isLinked()) return super.invalidateAll(options);
-    const send = (at: Placement) => this.#in(at).invalidateAll(timed(options, at));
+    const send = (at: Placement) => this.#in(at).invalidateAll(withTimeout(options, at));
     const write = this.#invalidation("whole", [], options);
     return this.#run("invalidateAll", options, { keys: [], send, write });
   }
@@ -330,7 +333,7 @@ class FailoverNamespace<Value> extends WatchedNamespace<Value> {
 
   /** A session has no positions in a fallback cluster, so it reads from the primaries there. */
   #read(options: GetOptions, at: Placement): GetOptions {
-    const own = timed(options, at);
+    const own = withTimeout(options, at);
     if (!this.#isSession || at.cluster === 0) return own;
     return { ...own, readMode: "linearizable", maxStalenessMs: undefined };
   }
@@ -403,7 +406,10 @@ function nameOf(key: Key): string {
   return Buffer.from(buffer, byteOffset, length).toString("latin1");
 }
 
-function timed<Options extends CallOptions>(options: Options, { timeoutMs }: Placement): Options {
+function withTimeout<Options extends CallOptions>(
+  options: Options,
+  { timeoutMs }: Placement,
+): Options {
   return timeoutMs === undefined ? options : { ...options, timeoutMs };
 }
 

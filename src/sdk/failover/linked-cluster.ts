@@ -59,7 +59,7 @@ export class LinkedCluster {
   async probe(): Promise<ProbeResult> {
     const { parts, pool, open } = this.access;
     let result: ProbeResult = "silent";
-    const ask = async (address: string, timeoutMs: number, signal: AbortSignal) => {
+    const query = async (address: string, timeoutMs: number, signal: AbortSignal) => {
       const status = await callUnary(healthCheck, {}, { pool, address, timeoutMs, signal });
       result = "unready";
       if (serving.equals(status)) return address;
@@ -73,7 +73,7 @@ export class LinkedCluster {
       const addresses = [...all.slice(first), ...all.slice(0, first)];
       // Every node gets at least half of the time, however many before it are stalled.
       const timing = { hedgeMs: probeTimeoutMs / 2 / all.length, timeoutMs: probeTimeoutMs };
-      this.#ready = await queryPeers(ask, { addresses, now: parts.now, ...timing });
+      this.#ready = await queryPeers(query, { addresses, now: parts.now, ...timing });
       return this.abandonedWrites > 0 ? "unready" : "serving";
     } catch (error) {
       // A wrong address or CA looks like an outage that began before the client started.

@@ -3,7 +3,7 @@
 import { CacheError } from "../../model/cache-error.js";
 import type { SetResult } from "../call/operation.js";
 import type { Codec } from "../codec.js";
-import { checkedKey, type Key, ownKey } from "../item-fields.js";
+import { checkedKey, copyKey, type Key } from "../item-fields.js";
 import type { SetOptions } from "../set-fields.js";
 import { StoredForm } from "../stored-form.js";
 import { clusterOf, marked, replacesValue, unconditionalStamp, unmarked } from "./cluster-marks.js";
@@ -29,7 +29,7 @@ export function frozenEntry<Value>(
   } catch {
     return { pair: [entry[0], value] };
   }
-  const key = ownKey(entry[0]);
+  const key = copyKey(entry[0]);
   return { pair: [key, value], key };
 }
 

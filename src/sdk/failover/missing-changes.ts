@@ -27,7 +27,7 @@ type Group = Omit<Change, "names"> & {
 };
 
 /** Changes that are being replayed as one invalidation. */
-export type Repetition = {
+export type ChangeReplay = {
   readonly change: Change;
   readonly group: Group;
   readonly times: ReadonlyMap<string, number>;
@@ -45,7 +45,7 @@ const retryMs = 250;
 export class MissingChanges {
   readonly #bytesMax: number;
   readonly #groups = new Map<string, Group[]>();
-  readonly #replaying = new Set<Repetition>();
+  readonly #replaying = new Set<ChangeReplay>();
   /** Keys that callers wait for. */
   readonly #urgent = new Map<Group, Set<string>>();
   #bytes = 0;
@@ -120,7 +120,7 @@ export class MissingChanges {
   }
 
   /** The next invalidation to send, if any. Report its completion to {@link replayed}. */
-  take(now: number): Repetition | undefined {
+  take(now: number): ChangeReplay | undefined {
     const { size } = this.#replaying;
     if (this.#bytes === 0 || size >= urgentReplaysMax) return undefined;
     const due = this.#all().filter(({ names, notBefore }) => names.size > 0 && notBefore <= now);
@@ -141,7 +141,7 @@ export class MissingChanges {
     return replay;
   }
 
-  replayed(replay: Repetition, isApplied: boolean, now: number): void {
+  replayed(replay: ChangeReplay, isApplied: boolean, now: number): void {
     this.#replaying.delete(replay);
     // ⚑ failover-retries-repetition
     if (isApplied) return;

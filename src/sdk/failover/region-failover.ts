@@ -14,7 +14,7 @@ import {
   type Switch,
 } from "./failover-machine.js";
 import { type ClusterAccess, isPermanent, LinkedCluster } from "./linked-cluster.js";
-import type { Change, Repetition } from "./missing-changes.js";
+import type { Change, ChangeReplay } from "./missing-changes.js";
 
 /** Where and how one attempt of a call runs. */
 export type Placement = {
@@ -260,7 +260,7 @@ export class RegionFailover {
   }
 
   async #perform(task: FailoverTask): Promise<void> {
-    if (task.kind === "switched") return this.#switched(task);
+    if (task.kind === "switched") return this.#onSwitched(task);
     const { cluster } = task;
     if (task.kind === "repeat") await this.#replay(cluster, task.replay);
     else if (task.kind === "measure") this.#machine.measured(cluster, await this.#lags(cluster));
@@ -268,11 +268,11 @@ export class RegionFailover {
     this.#scheduleWork();
   }
 
-  #switched(event: Switch): void {
+  #onSwitched(event: Switch): void {
     this.switches++;
     this.#errors.clear();
     // Closes the circuit breaker of `getOrLoad`, which the outage has opened.
-    this.cluster(event.to).access.parts.fallback.worked();
+    this.cluster(event.to).access.parts.fallback.recordSuccess();
     if (event.reason === "unavailable") for (const leave of this.#movable) leave();
     this.#wake();
     this.#onSwitch(event);
@@ -299,7 +299,7 @@ export class RegionFailover {
     );
   }
 
-  async #replay(cluster: number, replay: Repetition): Promise<void> {
+  async #replay(cluster: number, replay: ChangeReplay): Promise<void> {
     const { change } = replay;
     try {
       await this.cluster(cluster).replay(change);

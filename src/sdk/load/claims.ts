@@ -171,7 +171,7 @@ export class Claims<Value> {
       this.#calls.release(request.key, await this.#calls.claim(request, 0));
     } catch (error) {
       // The cache is reachable again, and the next caller gets the access error.
-      if (isAccessError(error)) fallback.worked();
+      if (isAccessError(error)) fallback.recordSuccess();
       else fallback.failed(now(), 0);
     }
   }
@@ -191,7 +191,8 @@ export class Claims<Value> {
     const { key, settings } = request;
     const until = startedAt + settings.hardMs;
     let claim = first;
-    let isOriginLimited = this.#host.parts.fallback.paceOf(this.#host.name).perSecond !== undefined;
+    let isOriginLimited =
+      this.#host.parts.fallback.limiterOf(this.#host.name).perSecond !== undefined;
     for (let refused = 1; claim?.status === "LOADING"; ) {
       if (isInLoader()) checkNoDeadlock(nameOfLoad(this.#host.parts.router, this.#host.name, key));
       isOriginLimited ||= claim.originBusy === true;

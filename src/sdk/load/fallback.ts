@@ -55,7 +55,7 @@ export class Fallback {
     return true;
   }
 
-  worked(): void {
+  recordSuccess(): void {
     this.successes++;
     this.#failures = 0;
     if (this.#pausing.size === 0) return;
@@ -74,7 +74,7 @@ export class Fallback {
   }
 
   /** How fast this client may load the namespace's values without the cache. */
-  paceOf(namespace: string): OriginRateLimiter {
+  limiterOf(namespace: string): OriginRateLimiter {
     let pace = this.#limiters.get(namespace);
     if (pace === undefined) {
       pace = new OriginRateLimiter();

@@ -16,10 +16,10 @@ import { OperationRun } from "../call/operation-run.js";
 import type { RunParts } from "../call/run-parts.js";
 import { type CallOptions, noOptions } from "../call-options.js";
 import type { Codec } from "../codec.js";
-import { type Key, keyBytes, ownKey, type Ttl, ttlFields, ttlOf } from "../item-fields.js";
+import { copyKey, type Key, keyBytes, type Ttl, ttlFields, ttlOf } from "../item-fields.js";
 import type { HotNamespace } from "../near/hot-keys.js";
 import type { Keep } from "../near/near-reader.js";
-import { isUnstorable, withoutOld } from "../old-value.js";
+import { deleteOldValue, isUnstorable } from "../old-value.js";
 import type { Fallback } from "./fallback.js";
 import { type Claim, type Claimant, LoadOperation } from "./load-operations.js";
 import type { LoadSettings } from "./load-options.js";
@@ -43,7 +43,7 @@ const failingMax = 10_000;
 /** No-op callbacks for a claim whose response is not needed. */
 const noopClaimant: Claimant<undefined> = {
   codec: { encode: () => new Uint8Array(), decode: () => undefined },
-  saw: () => undefined,
+  onSequence: () => undefined,
   unreadable: () => undefined,
   onLoadRate: () => undefined,
   release: () => undefined,
@@ -65,7 +65,7 @@ export type LoadQuery<Value> = KeyRequest<LoadSettings<Value>> & { readonly item
 /** @throws {CacheError} when the key is invalid */
 export function requestOf<Value>(key: Key, settings: LoadSettings<Value>): LoadQuery<Value> {
   const item = itemBytes(key);
-  return { key: ownKey(key), hash: hashOf(key, item.slot), settings, item };
+  return { key: copyKey(key), hash: hashOf(key, item.slot), settings, item };
 }
 
 /** The dependencies of a namespace's loads. */
@@ -73,7 +73,7 @@ export type LoadHost<Value> = {
   readonly name: string;
   readonly encodedName: Encoded;
   /** The validation error for the namespace's name, if any. */
-  readonly misnamed: Problem | undefined;
+  readonly nameProblem: Problem | undefined;
   readonly codec: Codec<Value>;
   readonly parts: RunParts & {
     readonly identities: IdentitySource;
@@ -92,7 +92,7 @@ export type LoadHost<Value> = {
     loader: number,
   ) => Promise<Claim<Value>> | undefined;
   /** For how many milliseconds a value that was loaded without the cache may be used. */
-  readonly heldMs: () => number;
+  readonly fallbackTtlMs: () => number;
   /** Whether the namespace's items can always be reloaded from their origin. */
   readonly mayDrop: () => boolean;
   /** The negative caching TTL in milliseconds; undefined if no node has reported it. */
@@ -102,7 +102,7 @@ export type LoadHost<Value> = {
   /** Receives hot key hints. */
   readonly hot?: HotNamespace | undefined;
   /** Records a shard sequence number that this client has observed. */
-  readonly saw: (slot: Slot, sequence: number) => void;
+  readonly onSequence: (slot: Slot, sequence: number) => void;
   /** Records that this client wrote the key. */
   readonly wrote: (key: Key, sequence: number) => void;
   readonly set: (
@@ -121,14 +121,14 @@ export class LoadCalls<Value> {
 
   constructor(host: LoadHost<Value>) {
     this.#host = host;
-    const { name, codec, hot, saw, parts } = host;
+    const { name, codec, hot, onSequence, parts } = host;
     this.#claimant = {
       codec,
       hot,
-      saw,
+      onSequence,
       unreadable: (error) => this.#reportUnreadable(error),
       onLoadRate: (node, perSecond) => {
-        parts.fallback.paceOf(name).learn(node, perSecond, parts.now());
+        parts.fallback.limiterOf(name).setRate(node, perSecond, parts.now());
       },
       release: (key, token) => this.#end(keyBytes(key), token, true),
     };
@@ -150,7 +150,7 @@ export class LoadCalls<Value> {
     const options = this.#optionsFor(settings);
     return new Promise((resolve, reject) => {
       const answered = (claim: Claim<Value>): void => {
-        parts.fallback.worked();
+        parts.fallback.recordSuccess();
         resolve(claim.status === "UNREADABLE" ? this.#replace(key, claim, options) : claim);
       };
       const failed = (error: unknown): void => {
@@ -172,14 +172,12 @@ export class LoadCalls<Value> {
   #withinOriginLimit(error: unknown): unknown {
     const { parts, name } = this.#host;
     if (!(error instanceof CacheError) || error.code !== "OVERLOADED") return error;
-    if (parts.fallback.paceOf(name).perSecond === undefined) return error;
+    if (parts.fallback.limiterOf(name).perSecond === undefined) return error;
     const text = "the cache is overloaded, and loading without it would exceed the origin's limit";
     return new CacheError("ORIGIN_BUSY", `${text}; retry later`, { cause: error });
   }
 
-  /**
-   * Limits the wait for the cache to the load timeout, if the caller can fall back to the origin.
-   */
+  /** A caller waits no longer for the cache than it would for its own load. */
   #optionsFor({ hardMs }: LoadSettings<Value>): CallOptions {
     return hardMs < this.#host.parts.settings.timeoutMs ? { timeoutMs: hardMs } : noOptions;
   }
@@ -202,7 +200,7 @@ export class LoadCalls<Value> {
       };
       new OperationRun(parts, operation, this.#optionsFor(settings), resolve, failed).begin();
     });
-    parts.fallback.worked();
+    parts.fallback.recordSuccess();
     if (claim.status === "HIT" || claim.status === "NEGATIVE") return claim;
     if (settings.strict) throw denial;
     return { status: "MISS", value: undefined, token: undefined, loadStamp: 0, denial };
@@ -267,7 +265,7 @@ export class LoadCalls<Value> {
       const { name: namespace } = this.#host;
       const isOld = status !== "MISS" && isUnstorable(reason);
       const remove = () => this.#remove(key, {});
-      const error = isOld ? await withoutOld(reason, this.#host.mayDrop(), remove) : reason;
+      const error = isOld ? await deleteOldValue(reason, this.#host.mayDrop(), remove) : reason;
       const hasListeners = parts.events.emit("loadTrouble", {
         namespace,
         what: "not-stored",

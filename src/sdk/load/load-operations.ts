@@ -62,7 +62,7 @@ export type Claimant<Value> = {
   readonly codec: Codec<Value>;
   readonly hot?: HotNamespace | undefined;
   /** Records a shard sequence number that the caller has observed. */
-  readonly saw: (slot: Slot, sequence: number) => void;
+  readonly onSequence: (slot: Slot, sequence: number) => void;
   /** Called when the codec cannot read a value. */
   readonly unreadable: (error: unknown) => void;
   /** Receives a node's share of the loads per second allowed while the cache is unreachable. */
@@ -100,7 +100,7 @@ export class LoadOperation<Value> implements Operation<Claim<Value>> {
     from.at = result.at;
     if (plain.readGet(from, result.end) && plain.status === Status.HIT) {
       if (plain.hotMs !== 0) claimant.hot?.learn(this.#request.key, this.slot, plain);
-      claimant.saw(this.slot, plain.version);
+      claimant.onSequence(this.slot, plain.version);
       return this.#withValue(hit, plain, node, from);
     }
     return this.#readGenerated(from, result, node);
@@ -110,7 +110,7 @@ export class LoadOperation<Value> implements Operation<Claim<Value>> {
     const claimant = this.#claimant;
     const reply = this.#decode(from, result);
     const status = statuses[reply.status] ?? "MISS";
-    claimant.saw(this.slot, Math.max(reply.version, reply.fence?.sequence ?? 0));
+    claimant.onSequence(this.slot, Math.max(reply.version, reply.fence?.sequence ?? 0));
     claimant.onLoadRate(node, reply.loadRate);
     const { loadStamp, originBusy, lease } = reply;
     const allowed = lease ? { leaseMs: lease.expiresMs } : {};

@@ -4,13 +4,13 @@ import { limits } from "../../model/limits.js";
 import type { WriteConcern } from "../../model/namespace-config.js";
 import { checkCallOptions, noOptions } from "../call-options.js";
 import {
+  checkedInteger,
   clampedDuration,
   concernOf,
   durationOf,
   type Ttl,
   tagList,
   ttlOf,
-  wholeNumber,
 } from "../item-fields.js";
 import type { Names } from "../unknown-options.js";
 
@@ -129,7 +129,7 @@ function settingsOf<Value>(options: LoadOptions<Value>): LoadSettings<Value> {
   checkCallOptions(options);
   const { tags = [], grace, softTimeout, hardTimeout, ttlJitterPct } = options;
   const fixed = typeof tags === "function" ? [] : tagList(tags);
-  if (ttlJitterPct !== undefined) wholeNumber("ttlJitterPct", ttlJitterPct, 0, 100);
+  if (ttlJitterPct !== undefined) checkedInteger("ttlJitterPct", ttlJitterPct, 0, 100);
   const { loadLeaseMs, loadLeaseMsMax: max } = limits;
   return {
     ttlMs: ttlOf(options.ttl),

@@ -6,14 +6,14 @@ import { setTimeout as delay } from "node:timers/promises";
 import { assertValid } from "../../model/argument-check.js";
 import { CacheError } from "../../model/cache-error.js";
 import { whenAborted } from "../call-options.js";
-import { type Key, listOf, ownKey, slotOfKey } from "../item-fields.js";
+import { copyKey, type Key, listOf, slotOfKey } from "../item-fields.js";
 import { nextTick } from "../next-tick.js";
 import { isMutable } from "../stored-form.js";
 import { busyError, Claims } from "./claims.js";
 import { isDeclined } from "./declined-load.js";
 import type { Fallback } from "./fallback.js";
+import { FallbackValues } from "./fallback-values.js";
 import { Flight } from "./flight.js";
-import { FallbackValues } from "./held-values.js";
 import { LoadCalls, type LoadHost, type LoadQuery, requestOf } from "./load-calls.js";
 import type { Claim } from "./load-operations.js";
 import {
@@ -32,7 +32,7 @@ type KeyToLoad<Value> = { readonly key: Key; readonly at: number; readonly claim
 
 /** A key whose first response has arrived. */
 type ClaimedKey<Value> = {
-  readonly question: LoadQuery<Value>;
+  readonly query: LoadQuery<Value>;
   readonly claim: Claim<Value> | undefined;
   /** When the request was made, by `performance.now()`. */
   readonly startedAt: number;
@@ -68,7 +68,7 @@ export class Loads<Value> {
   /** See {@link NamespaceClient.getOrLoad}. Creates few promises, to keep hits fast. */
   one(given: Key, loader: Loader<Value>, options: LoadOptions<Value>): Promise<Value | undefined> {
     try {
-      assertValid(this.#host.misnamed);
+      assertValid(this.#host.nameProblem);
       const settings = loadSettings(options);
       checkLoader(loader);
       const request = requestOf(given, settings);
@@ -76,7 +76,7 @@ export class Loads<Value> {
       signal?.throwIfAborted();
       const response = isInLoader()
         ? this.#withinLoader(request, loader, signal)
-        : this.#shared(request, loader, signal);
+        : this.#coalesce(request, loader, signal);
       return orAborted(response, signal);
     } catch (error) {
       return Promise.reject(error);
@@ -88,11 +88,11 @@ export class Loads<Value> {
     loader: Loader<Value>,
     signal: AbortSignal | undefined,
   ): Promise<Value | undefined> {
-    return trackWait(this.#namesOf([request.key]), () => this.#shared(request, loader, signal));
+    return trackWait(this.#namesOf([request.key]), () => this.#coalesce(request, loader, signal));
   }
 
   /** Joins another caller's flight or starts one. */
-  #shared(
+  #coalesce(
     request: LoadQuery<Value>,
     loader: Loader<Value>,
     signal: AbortSignal | undefined,
@@ -114,27 +114,27 @@ export class Loads<Value> {
     const ticket = flight.join();
     return flight.result.then((value) => {
       if (flight.isValidFor(ticket) || signal?.aborted) return flight.copy ? flight.copy() : value;
-      return this.#shared(request, loader, signal);
+      return this.#coalesce(request, loader, signal);
     });
   }
 
-  #begin(question: LoadQuery<Value>, loader: Loader<Value>): Promise<Value | undefined> {
+  #begin(query: LoadQuery<Value>, loader: Loader<Value>): Promise<Value | undefined> {
     const flight = new Flight<Value | undefined>();
     const failed = (error: unknown): never => {
-      this.#flights.delete(question, flight);
+      this.#flights.delete(query, flight);
       throw error;
     };
     const answered = (claim: Claim<Value> | undefined) => {
       if (claim?.status === "HIT" && claim.token === undefined) {
-        return this.#endFlight(question, flight, claim.value);
+        return this.#endFlight(query, flight, claim.value);
       }
       const startedAt = flight.sentAt ?? performance.now();
-      const inFlight = this.#resume({ question, claim, startedAt }, loader, flight);
-      return inFlight.then((value) => this.#endFlight(question, flight, value), failed);
+      const inFlight = this.#resume({ query, claim, startedAt }, loader, flight);
+      return inFlight.then((value) => this.#endFlight(query, flight, value), failed);
     };
-    flight.result = this.#claims.first(question, answered, failed);
+    flight.result = this.#claims.first(query, answered, failed);
     flight.join();
-    this.#flights.add(question, flight);
+    this.#flights.add(query, flight);
     // The request is sent at the end of this turn. Callers until then share the response.
     if (this.#newFlights.push(flight) === 1) nextTick(this.#closeTurn);
     return flight.result;
@@ -169,7 +169,7 @@ export class Loads<Value> {
     loader: ManyLoader<Name, Value>,
     options: LoadOptions<Value>,
   ): Promise<(Value | undefined)[]> {
-    assertValid(this.#host.misnamed);
+    assertValid(this.#host.nameProblem);
     const settings = loadSettings(options);
     checkLoader(loader);
     listOf("keys", keys);
@@ -179,7 +179,7 @@ export class Loads<Value> {
     const names = keys.map(distinctName);
     const keysByName = new Map(keys.map((key, at) => [names[at], key]));
     // The caller may reuse its buffers. Its loader gets them if they still hold the keys.
-    const given = new Map([...keysByName.values()].map((key) => [ownKey(key) as Name, key]));
+    const given = new Map([...keysByName.values()].map((key) => [copyKey(key) as Name, key]));
     const different = [...given.keys()];
     const asGiven: ManyLoader<Name, Value> = (some, context) => {
       return loader(
@@ -219,11 +219,11 @@ export class Loads<Value> {
       const claim = claims[at] ?? unavailableClaim;
       if (held && claim.originBusy) later.push(at);
       else if (claim.status === "LOADING") {
-        const alone: Loader<Value> = async (context) => {
+        const singleLoader: Loader<Value> = async (context) => {
           return checkLoaderResults([key], await loader([key], context))[0];
         };
         waits.push(
-          this.one(key, alone, options).then((value) => {
+          this.one(key, singleLoader, options).then((value) => {
             results[at] = value;
           }),
         );
@@ -258,16 +258,16 @@ export class Loads<Value> {
    * @throws {CacheError} ORIGIN_BUSY if the load could not start in time
    */
   async #loadWithoutCache<Result>(load: () => Promise<Result>, { hardMs }: LoadSettings<Value>) {
-    const turnMs = this.#turnMs(hardMs);
-    if (turnMs > 0) await this.#fallback.pause(turnMs);
+    const delayMs = this.#delayMs(hardMs);
+    if (delayMs > 0) await this.#fallback.pause(delayMs);
     return this.#fallback.run(load, hardMs);
   }
 
-  #turnMs(hardMs: number): number {
+  #delayMs(hardMs: number): number {
     const { name, parts } = this.#host;
-    const turnMs = this.#fallback.paceOf(name).take(parts.now(), hardMs);
-    if (turnMs === undefined) throw busyError(hardMs);
-    return turnMs;
+    const delayMs = this.#fallback.limiterOf(name).take(parts.now(), hardMs);
+    if (delayMs === undefined) throw busyError(hardMs);
+    return delayMs;
   }
 
   /**
@@ -302,12 +302,12 @@ export class Loads<Value> {
 
   /** Continues after a first response that was not a plain hit. */
   async #resume(
-    { question, claim: first, startedAt }: ClaimedKey<Value>,
+    { query, claim: first, startedAt }: ClaimedKey<Value>,
     loader: Loader<Value>,
     flight: Flight<Value | undefined>,
   ): Promise<Value | undefined> {
-    const { key, settings } = question;
-    const claim = await this.#claims.settle(question, first, startedAt);
+    const { key, settings } = query;
+    const claim = await this.#claims.settle(query, first, startedAt);
     if (claim === undefined) {
       const { codec, parts } = this.#host;
       const { now } = parts;
@@ -315,31 +315,27 @@ export class Loads<Value> {
       const successes = this.#fallback.successes;
       const held = this.#fallbackValues.find(name, now(), successes);
       if (held !== undefined) return held.value;
-      const turnMs = this.#turnMs(settings.hardMs);
-      const isBack = turnMs > 0 && (await this.#fallback.pause(turnMs));
+      const delayMs = this.#delayMs(settings.hardMs);
+      const isBack = delayMs > 0 && (await this.#fallback.pause(delayMs));
       if (isBack) {
-        const again = await this.#claims.first(question, (response) => response, rethrow);
-        return this.#resume(
-          { question, claim: again, startedAt: performance.now() },
-          loader,
-          flight,
-        );
+        const again = await this.#claims.first(query, (response) => response, rethrow);
+        return this.#resume({ query, claim: again, startedAt: performance.now() }, loader, flight);
       }
-      const until = now() + this.#host.heldMs();
+      const until = now() + this.#host.fallbackTtlMs();
       const load = (): Promise<LoaderResult<Value>> => {
         flight.markValidFor(flight.callers);
         flight.isLoading = true;
         return this.#asLoader([key], () => runLoader(loader, { codec, settings }));
       };
       const { value } = await this.#fallback.run(load, settings.hardMs);
-      if (until > now()) this.#fallbackValues.keep(name, { value, until, worked: successes });
+      if (until > now()) this.#fallbackValues.keep(name, { value, until, successes });
       // Without the cache, no invalidations arrive, so one load must serve all callers.
       if (this.#fallback.isOpen) flight.markValidFor(flight.callers);
       return value?.asHit();
     }
     const { status, value, token } = claim;
     if (status === "MISS") return this.#loadAndFill(key, loader, settings, { claim, flight });
-    if (claim.needsLease) return this.#freshOr(value, this.#refresh(question, loader), 0);
+    if (claim.needsLease) return this.#freshOr(value, this.#refresh(query, loader), 0);
     if (token === undefined) return value;
     const fresh = this.#loadAndFill(key, loader, settings, { claim, flight });
     return this.#freshOr(value, fresh, status === "STALE" ? settings.softMs : 0);

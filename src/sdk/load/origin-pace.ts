@@ -25,7 +25,7 @@ export class OriginRateLimiter {
   }
 
   /** @param perSecond 0 means that the node does not know, or the origin no longer has a limit */
-  learn(node: string, perSecond: number, now: number): void {
+  setRate(node: string, perSecond: number, now: number): void {
     if (perSecond === 0) this.#rates.delete(node);
     else this.#rates.set(node, { perSecond, at: now });
     for (const [one, { at }] of this.#rates) if (at < now - retainedMs) this.#rates.delete(one);

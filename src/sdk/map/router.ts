@@ -47,7 +47,7 @@ export class Router {
   /** Shards that recently failed over, and until when their attempts are sent separately. */
   readonly #unsettled = new Map<number, number>();
   #addresses: readonly string[];
-  #elsewhere: readonly string[] = [];
+  #remote: readonly string[] = [];
   /** The serving nodes that are nearest by region. */
   #nearestServing: readonly string[] = [];
   /** The number of known nodes in this client's region. Their addresses sort first. */
@@ -100,19 +100,19 @@ export class Router {
 
   /** The known addresses of nodes in other regions. */
   get elsewhere(): readonly string[] {
-    return this.#elsewhere;
+    return this.#remote;
   }
 
   /**
    * Adopts a newer map and ignores an older one. Returns false for another cluster's map, which is
    * adopted only once no other node responds.
-   * @param isEverywhere whether every configured endpoint has reported this map's cluster
+   * @param isUnanimous whether every configured endpoint has reported this map's cluster
    */
-  learn(map: ClusterMap, now: number, isEverywhere = false): boolean {
+  learn(map: ClusterMap, now: number, isUnanimous = false): boolean {
     const clusterId = this.#map.clusterId;
     if (clusterId !== "" && map.clusterId !== clusterId) {
       if (map.clusterId === "") return true;
-      if (!isEverywhere && !this.#isOnlyOption(map.clusterId, now)) return false;
+      if (!isUnanimous && !this.#isOnlyOption(map.clusterId, now)) return false;
       this.#map = emptyMap;
     }
     this.#foreignCluster = undefined;
@@ -310,7 +310,7 @@ export class Router {
       .sort((a, b) => this.#distance(a.id) - this.#distance(b.id));
     this.#nearby = nodes.filter((node) => node.region === this.#locality.region).length;
     // The configured endpoints may repeat local nodes.
-    this.#elsewhere = nodes.slice(this.#nearby).map((node) => node.address);
+    this.#remote = nodes.slice(this.#nearby).map((node) => node.address);
     return [...new Set([...nodes.map((node) => node.address), ...this.#endpoints])];
   }
 

@@ -66,7 +66,11 @@ export class TopologyWatcher {
     const { router, now } = this.#parts;
     const { endpoints, addresses } = router;
     const reported = new Map<string, ClusterMap>();
-    const ask = async (address: string, left: number, signal: AbortSignal): Promise<ClusterMap> => {
+    const query = async (
+      address: string,
+      left: number,
+      signal: AbortSignal,
+    ): Promise<ClusterMap> => {
       const map = await this.#mapAt(address, left, signal);
       if (endpoints.includes(address)) reported.set(address, map);
       const { clusterId } = router.map;
@@ -76,7 +80,7 @@ export class TopologyWatcher {
     try {
       // Without a cluster id, other addresses cannot be verified.
       const requested = router.map.clusterId === "" ? endpoints : addresses;
-      this.#applyMap(await queryPeers(ask, { addresses: requested, hedgeMs, timeoutMs, now }));
+      this.#applyMap(await queryPeers(query, { addresses: requested, hedgeMs, timeoutMs, now }));
     } catch (error) {
       // A recovered cluster may coexist with surviving nodes of the lost one, which its id refers
       // to.
@@ -84,8 +88,8 @@ export class TopologyWatcher {
         isSuccessor(clusterId, router.map.clusterId) || this.#history.isSuccessor(at, clusterId);
       const [, other] = [...reported].find(hasReplaced) ?? [];
       if (other === undefined || this.#closed) throw error;
-      const isEverywhere = endpoints.every((at) => reported.get(at)?.clusterId === other.clusterId);
-      if (!this.#applyMap(other, isEverywhere)) throw error;
+      const isUnanimous = endpoints.every((at) => reported.get(at)?.clusterId === other.clusterId);
+      if (!this.#applyMap(other, isUnanimous)) throw error;
     }
     for (const [at, map] of reported) this.#history.note(at, map.clusterId, router.map.clusterId);
   }
@@ -205,8 +209,9 @@ export class TopologyWatcher {
     if (this.#stream !== stream) return;
     try {
       this.#streamedMap = mapAfter(this.#streamedMap, message);
-      const ours = this.#parts.router.map.clusterId;
-      if (ours === "" || this.#streamedMap.clusterId === ours) this.#applyMap(this.#streamedMap);
+      const ownClusterId = this.#parts.router.map.clusterId;
+      if (ownClusterId === "" || this.#streamedMap.clusterId === ownClusterId)
+        this.#applyMap(this.#streamedMap);
       else {
         // A proxy has kept the connection while the cluster behind it changed.
         stream.cancel();
@@ -217,18 +222,18 @@ export class TopologyWatcher {
     }
   }
 
-  #applyMap(map: ClusterMap, isEverywhere = false): boolean {
+  #applyMap(map: ClusterMap, isUnanimous = false): boolean {
     const { router, now } = this.#parts;
     const before = router.map;
-    const isOurs = router.learn(map, now(), isEverywhere);
-    if (router.map === before) return isOurs;
+    const isSameCluster = router.learn(map, now(), isUnanimous);
+    if (router.map === before) return isSameCluster;
     if (router.map.clusterId !== before.clusterId) {
       this.#newestObserved = 0;
       // Deferred until `fetch` has recorded the endpoints that it queried.
       queueMicrotask(() => this.#identifyEndpoints());
     }
     this.onChange(router.map);
-    return isOurs;
+    return isSameCluster;
   }
 
   #ended(stream: ClientReadableStream<cache.v1.WatchTopologyResponse>): void {

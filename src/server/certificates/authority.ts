@@ -35,7 +35,7 @@ export type Subject =
 const algorithm = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" } as const;
 const dayMs = 24 * 3_600_000;
 /** Certificates are backdated by this much to allow for clock skew. */
-const earlierMs = 3_600_000;
+const backdateMs = 3_600_000;
 
 /** Creates a certificate authority. */
 export async function makeAuthority(days: number): Promise<KeyPair> {
@@ -116,7 +116,7 @@ function namesOf(subject: Subject): JsonGeneralName[] {
 
 function validFor(days: number): { readonly notBefore: Date; readonly notAfter: Date } {
   const now = Date.now();
-  return { notBefore: new Date(now - earlierMs), notAfter: new Date(now + days * dayMs) };
+  return { notBefore: new Date(now - backdateMs), notAfter: new Date(now + days * dayMs) };
 }
 
 function pemOf(certificate: X509Certificate): string {

@@ -27,7 +27,7 @@ export async function initAuthority(folder: string, days: number): Promise<strin
   const { cert, key } = await makeAuthority(days);
   makeDirectory(folder);
   writeSecret(keyPath, key);
-  writeWhole(certPath, cert, worldReadable);
+  writeAtomically(certPath, cert, worldReadable);
   return certPath;
 }
 
@@ -39,7 +39,7 @@ export async function renewAuthority(folder: string, days: number): Promise<stri
   const [certPath, keyPath] = authorityPaths(folder);
   const before = readPart(certPath);
   const { cert, key } = await makeAuthority(days);
-  writeWhole(certPath, cert + before, worldReadable);
+  writeAtomically(certPath, cert + before, worldReadable);
   writeSecret(keyPath, key);
   return certPath;
 }
@@ -47,7 +47,7 @@ export async function renewAuthority(folder: string, days: number): Promise<stri
 /** Leaves only the current authority in `ca.pem`. */
 export function retireAuthorities(folder: string): string {
   const [certPath] = authorityPaths(folder);
-  writeWhole(certPath, firstIn(readPart(certPath)), worldReadable);
+  writeAtomically(certPath, firstIn(readPart(certPath)), worldReadable);
   return certPath;
 }
 
@@ -62,13 +62,13 @@ export async function writeCertificate(
   makeDirectory(to);
   const path = join(to, `${file}.pem`);
   writeSecret(join(to, `${file}.key`), key);
-  writeWhole(path, cert, worldReadable);
+  writeAtomically(path, cert, worldReadable);
   return path;
 }
 
 /** Writes a file that only its owner can read. */
 export function writeSecret(path: string, text: string): void {
-  writeWhole(path, text, ownerOnly);
+  writeAtomically(path, text, ownerOnly);
 }
 
 /** Reads the CA's files and normalizes their encoding for signing. */
@@ -91,7 +91,7 @@ function authorityPaths(folder: string): [cert: string, key: string] {
 }
 
 /** Replaces a file atomically. */
-function writeWhole(path: string, text: string, mode: number): void {
+function writeAtomically(path: string, text: string, mode: number): void {
   const part = `${path}.new`;
   // An existing file would keep its permissions.
   rmSync(part, { force: true });

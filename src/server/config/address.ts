@@ -39,9 +39,9 @@ export type ConfiguredAddresses = {
 export function advertisedBy(listen: string, { own, others }: ConfiguredAddresses): string {
   if (!wildcards.has(hostOf(listen))) return listen;
   if (own !== undefined) return own;
-  const prefersSix = others.length > 0 && others.every((one) => one.startsWith("["));
+  const prefersIpv6 = others.length > 0 && others.every((one) => one.startsWith("["));
   const rank = ({ family, address: one }: NetworkInterfaceInfo): number =>
-    (isLinkLocal(one) ? 2 : 0) + ((family === "IPv6") === prefersSix ? 0 : 1);
+    (isLinkLocal(one) ? 2 : 0) + ((family === "IPv6") === prefersIpv6 ? 0 : 1);
   const outward = Object.values(networkInterfaces())
     .flatMap((addresses) => addresses ?? [])
     // A link-local address of IPv6 means nothing without the interface.

@@ -16,7 +16,7 @@ export type ConfiguredVoter = {
 export type InitialVoter = Pick<ConfiguredVoter, "id" | "address">;
 
 /** Either voters with data directories, or initial voters by name; never both. */
-export type FirstVoters = {
+export type InitialVoters = {
   readonly voters: readonly ConfiguredVoter[];
   readonly founders: readonly InitialVoter[];
 };
@@ -24,7 +24,7 @@ export type FirstVoters = {
 /**
  * Reads "id@host:port,…" or "id=storeId@host:port,…". @throws {UsageError} describing the problem
  */
-export function firstVotersOf(text: string | undefined, origin: string): FirstVoters {
+export function firstVotersOf(text: string | undefined, origin: string): InitialVoters {
   const voters: ConfiguredVoter[] = [];
   const founders: InitialVoter[] = [];
   for (const part of (text ?? "").split(",").flatMap((one) => one.trim() || [])) {

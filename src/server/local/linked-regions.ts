@@ -31,7 +31,7 @@ type Region = {
 };
 
 /** The distance between the regions' ports. A cluster's Redis ports begin 50 above its first. */
-const portsEach = 10;
+const portsPerRegion = 10;
 const regionsMax = 5;
 const setupMsMax = 60_000;
 
@@ -65,11 +65,12 @@ function regionsOf(flags: Flags, base: ClusterSpec): Region[] {
   }
   if (flags.has("regions")) throw new UsageError("use either --linked or --regions");
   const nodes = flags.has("nodes") ? base.nodes : 1;
-  if (nodes > portsEach) throw new UsageError(`with --linked, --nodes is at most ${portsEach}`);
+  if (nodes > portsPerRegion)
+    throw new UsageError(`with --linked, --nodes is at most ${portsPerRegion}`);
   const memory = base.memory ?? defaultMemory(nodes * names.length);
   return names.map((name, at) => {
     const data = join(base.data, name);
-    const own = { data, basePort: base.basePort + at * portsEach };
+    const own = { data, basePort: base.basePort + at * portsPerRegion };
     const spec = { ...base, ...own, nodes, memory, secure: base.secure || isSecured(data) };
     return { name, spec, addresses: planCluster(spec).map(({ address }) => address) };
   });
@@ -118,7 +119,7 @@ async function link(region: Region, all: readonly Region[], children: ChildProce
   );
   const { getCluster, setNamespace } = adminServiceDefinition;
   const [file, log] = [join(data, "link.yaml"), join(data, "link.log")];
-  await retried(`configure ${region.name}`, async () => {
+  await retry(`configure ${region.name}`, async () => {
     const cluster = await queryNode(client, getCluster, {}, 1000);
     if (cluster instanceof Unanswered) return cluster.why;
     if (cluster.links.length > 0) return undefined;
@@ -142,7 +143,7 @@ async function link(region: Region, all: readonly Region[], children: ChildProce
     process.stdout.write(`  npx holdfast link --config ${file}\n`);
   });
   closeSync(output);
-  await retried(`link ${region.name}`, async () => {
+  await retry(`link ${region.name}`, async () => {
     const status = await queryNode(client, invalidationServiceDefinition.listLinks, {}, 2000);
     const links = status instanceof Unanswered ? [] : status.links;
     const ready = links.filter(({ connected, pending }) => connected && pending === 0);
@@ -160,7 +161,7 @@ function accessTo({ addresses, spec: { data, secure } }: Region): object {
 }
 
 /** @param attempt returns why it failed */
-async function retried(what: string, attempt: () => Promise<string | undefined>): Promise<void> {
+async function retry(what: string, attempt: () => Promise<string | undefined>): Promise<void> {
   const deadline = performance.now() + setupMsMax;
   for (let reason = await attempt(); reason !== undefined; reason = await attempt()) {
     if (performance.now() > deadline) throw new CacheError("CONFLICT", `cannot ${what}: ${reason}`);

@@ -5,7 +5,7 @@ import { closeSync, openSync } from "node:fs";
 import { extname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { PlannedNode } from "./cluster-plan.js";
-import type { NodeNotice, StarterNotice } from "./notices.js";
+import type { LauncherNotice, NodeNotice } from "./notices.js";
 
 export class NodeProcess {
   readonly node: PlannedNode;
@@ -62,7 +62,7 @@ export class NodeProcess {
 
   /** Notifies the node that the whole cluster is stopping. */
   stop(): void {
-    const notice: StarterNotice = { kind: "stop" };
+    const notice: LauncherNotice = { kind: "stop" };
     if (this.#alive && this.#child.connected) this.#child.send(notice, () => undefined);
   }
 

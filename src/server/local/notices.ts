@@ -10,4 +10,4 @@ export type NodeNotice =
   | { readonly kind: "failed"; readonly message: string; readonly storeIsLost: boolean };
 
 /** From the launcher: the whole cluster stops, so do not hand over. */
-export type StarterNotice = { readonly kind: "stop" };
+export type LauncherNotice = { readonly kind: "stop" };

@@ -6,8 +6,8 @@ import { readFileSync } from "node:fs";
 /** Milliseconds between checks. */
 const pollMs = 250;
 
-/** Calls `gone` once when the parent has died. Returns a function that stops watching. */
-export function watchParent(gone: () => void): () => void {
+/** Calls `onExit` once when the parent has died. Returns a function that stops watching. */
+export function watchParent(onExit: () => void): () => void {
   const parent = process.ppid;
   const behindShell = isCommandShell(parent) ? parentOf(parent) : undefined;
   const timer = setInterval(() => {
@@ -15,7 +15,7 @@ export function watchParent(gone: () => void): () => void {
     const shellOrphaned = behindShell !== undefined && parentOf(parent) !== behindShell;
     if (!orphaned && !shellOrphaned) return;
     clearInterval(timer);
-    gone();
+    onExit();
   }, pollMs);
   timer.unref();
   return () => clearInterval(timer);

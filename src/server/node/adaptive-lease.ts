@@ -56,8 +56,8 @@ export function adaptLeases(
     if (wanted === undefined || !isLease(wanted.leaseMs)) return;
     isChanging = true;
     const change = { ...wanted, copies: undefined, autoUpgrade: undefined };
-    const terms = { requestId: "", basisIndex: 0, deadline: after(now, changeMs) };
-    admin.change({ kind: "change-settings", change }, terms, () => {
+    const changeOptions = { requestId: "", basisIndex: 0, deadline: after(now, changeMs) };
+    admin.change({ kind: "change-settings", change }, changeOptions, () => {
       isChanging = false;
     });
   };

@@ -11,33 +11,33 @@ import type { NodeId } from "../../model/ids.js";
  */
 const timeoutMs = { first: 3000 as Duration, again: 15_000 as Duration };
 /** The longest time for which contact with a leader counts. */
-const ledMs: Duration = 3000;
+const leaderContactMs: Duration = 3000;
 
 export class ExclusionDetector {
   readonly #node: NodeDriver;
   /** The last time at which this node did not appear to be excluded from the cluster. */
-  #insideAt: Instant;
+  #includedAt: Instant;
   /** When another node was last known to lead. */
-  #ledAt = longAgo;
+  #leaderSeenAt = longAgo;
   /** Whether the node has had contact with any peer since startup, and has held a lease. */
   #hasContact = false;
   #hasServed = false;
 
   constructor(node: NodeDriver) {
     this.#node = node;
-    this.#insideAt = this.#now();
+    this.#includedAt = this.#now();
     node.onTick((now) => this.#check(now));
   }
 
   get isSure(): boolean {
     const { first, again } = timeoutMs;
-    return this.#now() >= after(this.#insideAt, this.#hasServed ? again : first);
+    return this.#now() >= after(this.#includedAt, this.#hasServed ? again : first);
   }
 
   #check(now: Instant): void {
     const serves = this.#node.holdsLease();
     if (serves) this.#hasServed = true;
-    if (serves || this.#node.leaving || !this.#isMissed(now)) this.#insideAt = now;
+    if (serves || this.#node.leaving || !this.#hasOtherLeader(now)) this.#includedAt = now;
   }
 
   /**
@@ -45,11 +45,11 @@ export class ExclusionDetector {
    * report that, so its metrics are needed. Only a non-voter that has never reached a peer is
    * certain to have no information.
    */
-  #isMissed(now: Instant): boolean {
+  #hasOtherLeader(now: Instant): boolean {
     const { leader, self, waitsFor, voters, options, state } = this.#node;
     if (leader !== undefined) this.#hasContact = true;
-    if (leader !== undefined && leader !== self) this.#ledAt = now;
-    if (now < after(this.#ledAt, ledMs)) return leader !== self;
+    if (leader !== undefined && leader !== self) this.#leaderSeenAt = now;
+    if (now < after(this.#leaderSeenAt, leaderContactMs)) return leader !== self;
     if (this.#hasContact || waitsFor !== undefined || voters.votes) return false;
     const { ports, firstAddresses } = options;
     const isReached = (id: NodeId): boolean =>

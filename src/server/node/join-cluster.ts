@@ -29,7 +29,7 @@ const memberTimeoutMs = 1000;
 /** Milliseconds before joining fails: when no node responds, and when there is no leader. */
 const waitLimitMs = { silent: 10_000, leaderless: 60_000 };
 /** The delay before reporting what the node is waiting for. */
-const quietMs = 700;
+const reportAfterMs = 700;
 
 /**
  * The result of a search. `silent`: no node responds. `leaderless`: a node responds, but has no
@@ -48,7 +48,7 @@ type SearchResult =
  * @throws {CacheError} NO_LEADER when the responding nodes have no leader
  * @throws {DataDirectoryError} when another process uses the data directory
  */
-export async function joined(
+export async function withClusterVoters(
   config: NodeConfig,
   print: (line: string) => void = () => undefined,
   timeoutMs = waitLimitMs,
@@ -91,7 +91,7 @@ export async function joined(
       throw givenUp(kind, config.join, what);
     }
     room.reason = `is waiting to join: ${what}`;
-    if (waitedMs >= quietMs && what !== printed) {
+    if (waitedMs >= reportAfterMs && what !== printed) {
       printed = what;
       print(`${id} ${room.reason}`);
     }
@@ -150,10 +150,10 @@ async function clusterAt(
   if (status.clusterId === "" || (status.leader ?? "") === "" || voters.length === 0) {
     const names = voters.map(({ id }) => id).join(", ");
     const isBootstrapped = voters.length > 0;
-    const lacks = isBootstrapped
+    const problem = isBootstrapped
       ? `its cluster has no Raft leader; it needs a majority of its voters ${names}`
       : "its cluster is not bootstrapped yet";
-    const what = `${status.answeredBy} at ${address} answers, but ${lacks}`;
+    const what = `${status.answeredBy} at ${address} answers, but ${problem}`;
     return { kind: "leaderless", what };
   }
   // A node that began with these voters could reach no peer.

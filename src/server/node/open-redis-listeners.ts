@@ -25,8 +25,8 @@ export async function openRedisListeners(
       const reason = error instanceof Error ? error.message : String(error);
       const isDue = tries % triesPerWarning === 0;
       if (isDue) logger.warn("cannot bind Redis listener; retrying", { kind, address, reason });
-      const again = (): void => void open(kind, address, tries + 1);
-      if (!isEnded) timers.set(kind, setTimeout(again, retryMs).unref());
+      const retry = (): void => void open(kind, address, tries + 1);
+      if (!isEnded) timers.set(kind, setTimeout(retry, retryMs).unref());
     }
   };
   if (redis !== "") await open("cluster", redis);

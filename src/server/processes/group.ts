@@ -11,8 +11,8 @@ import type { NodeNotice } from "../local/notices.js";
 /** The delay before an exited node is restarted. */
 const restartMs = 1000;
 /** A node that exits this many times within this time will not recover. */
-const endsMax = 5;
-const endsMs = 60_000;
+const exitsMax = 5;
+const exitWindowMs = 60_000;
 
 type Child = {
   readonly flags: Flags;
@@ -22,7 +22,7 @@ type Child = {
   /** Its disk can be used only after it is wiped. */
   storeIsLost: boolean;
   /** The times of its recent exits. */
-  ends: readonly number[];
+  exits: readonly number[];
 };
 
 export class ProcessGroup {
@@ -33,7 +33,7 @@ export class ProcessGroup {
 
   constructor(plan: readonly Flags[], print: (line: string) => void) {
     this.#print = print;
-    const state = { process: undefined, hasStarted: false, storeIsLost: false, ends: [] };
+    const state = { process: undefined, hasStarted: false, storeIsLost: false, exits: [] };
     this.#children = plan.map((flags) => ({ flags, ...state }));
   }
 
@@ -66,8 +66,8 @@ export class ProcessGroup {
     }
     const what = `${child.flags.get("id")} exited (${why})`;
     const now = performance.now();
-    child.ends = [...child.ends.filter((at) => now - at < endsMs), now];
-    if (!child.hasStarted || child.ends.length >= endsMax) {
+    child.exits = [...child.exits.filter((at) => now - at < exitWindowMs), now];
+    if (!child.hasStarted || child.exits.length >= exitsMax) {
       this.#print(`${what}; stopping all nodes on this machine`);
       this.#stop(code === 0 ? 1 : code);
     } else if (child.storeIsLost) {

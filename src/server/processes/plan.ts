@@ -38,7 +38,7 @@ export function planProcesses(
   }
   requireAddressable(memory);
   const first = voters.length + founders.length;
-  const isAlone = joined === undefined && first === 0;
+  const isStandalone = joined === undefined && first === 0;
   const all = Array.from({ length: processes }, (_, at) => {
     const flags = new Map(given);
     // The shared configuration file may also request several processes.
@@ -52,10 +52,10 @@ export function planProcesses(
     if (!isNodeId(own)) throw new UsageError(`derived node ID "${own}" is too long; shorten --id`);
     flags.set("id", own).set("data", join(config.data, own));
     for (const name of ["listen", "advertise", "http", "redis"] as const) {
-      if (config[name] !== "") flags.set(name, later(config[name], at));
+      if (config[name] !== "") flags.set(name, withPortOffset(config[name], at));
     }
-    if (config.redisProxy !== "") flags.set("redis-proxy", later(config.redisProxy, at));
-    if (isAlone) flags.set("voters", `${id}@${config.advertise}`);
+    if (config.redisProxy !== "") flags.set("redis-proxy", withPortOffset(config.redisProxy, at));
+    if (isStandalone) flags.set("voters", `${id}@${config.advertise}`);
     // A node without its own certificate uses the first node's.
     if (
       config.tls !== undefined &&
@@ -72,7 +72,7 @@ export function planProcesses(
 }
 
 /** The address with its port increased by an offset. */
-function later(address: string, by: number): string {
+function withPortOffset(address: string, by: number): string {
   const colon = address.lastIndexOf(":");
   const port = Number(address.slice(colon + 1)) + by;
   if (port <= 65_535) return `${address.slice(0, colon)}:${port}`;

@@ -90,7 +90,7 @@ export class AutoSplit {
     const { shard, measure, reason } = choice;
     const { node, resharding } = options;
     const request = { shard, at: undefined, reason, isAutomatic: true };
-    resharding.splitShard(request, this.#terms(), ({ ok }) => {
+    resharding.splitShard(request, this.#changeOptions(), ({ ok }) => {
       node.options.ports.logger.info("split a shard automatically", { shard, reason, done: ok });
       if (ok && measure === "requestsPerSecond") this.#hotHalf = state.shards.length as ShardId;
     });
@@ -100,7 +100,7 @@ export class AutoSplit {
     const choice = policy.next(sample, now);
     if (choice === undefined) return;
     const { node, resharding } = this.#options;
-    resharding.mergeShards(choice, this.#terms(), ({ ok }) => {
+    resharding.mergeShards(choice, this.#changeOptions(), ({ ok }) => {
       node.options.ports.logger.info("merging shards automatically", { ...choice, begun: ok });
     });
   }
@@ -119,11 +119,11 @@ export class AutoSplit {
       items,
       reason: "spreading load after splitting a hot shard",
     } as const;
-    this.#options.admin.change(command, this.#terms(), () => undefined);
+    this.#options.admin.change(command, this.#changeOptions(), () => undefined);
     return true;
   }
 
-  #terms(): ChangeTerms {
+  #changeOptions(): ChangeTerms {
     const now = this.#options.node.options.ports.clock.now();
     return { requestId: "", basisIndex: 0, deadline: after(now, defaultIntervalMs) };
   }

@@ -12,7 +12,7 @@ import { queryNodes } from "./query-nodes.js";
  * The timeout for other nodes. A node that is unresponsive for longer has no lease, so it serves
  * nothing that must be current.
  */
-const everywhereMsMax = 1000;
+const propagationMsMax = 1000;
 
 /** The index of the entry to wait for. */
 const appliedRequest = message(struct({ index: counter() }));
@@ -47,7 +47,7 @@ export class ChangePropagation {
         .filter((node) => node.id !== self && node.state !== "GONE" && node.state !== "FENCED")
         .map((node) => node.id);
       const now = this.#node.options.ports.clock.now();
-      const deadline = earlier(options.deadline, after(now, everywhereMsMax));
+      const deadline = earlier(options.deadline, after(now, propagationMsMax));
       const payload = appliedRequest.encode({ index: changed.result.index });
       const request = { method: "applied", payload, deadline, decode: () => true } as const;
       queryNodes(calls, others, request, { take: () => undefined, done: () => respond(changed) });

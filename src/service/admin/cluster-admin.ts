@@ -16,7 +16,7 @@ import {
   refusedChange,
   rememberedOf,
 } from "./admin-service.js";
-import { VotesFirst } from "./votes-first.js";
+import { VoterPlacementWait } from "./voter-placement-wait.js";
 
 /** The cluster version, as one node sees it. */
 export type VersionStatus = {
@@ -40,12 +40,12 @@ const laterSettings = {
 export class ClusterAdmin {
   readonly #node: NodeDriver;
   readonly #admin: AdminService;
-  readonly #votes: VotesFirst;
+  readonly #votes: VoterPlacementWait;
 
   constructor(options: { readonly node: NodeDriver; readonly admin: AdminService }) {
     this.#node = options.node;
     this.#admin = options.admin;
-    this.#votes = new VotesFirst(options.node);
+    this.#votes = new VoterPlacementWait(options.node);
   }
 
   versionStatus(): VersionStatus {
@@ -111,8 +111,8 @@ export class ClusterAdmin {
     }
     const { home = "" } = change;
     // ⚑ votes-before-home
-    const isAtOnce = options.dryRun === true || !this.#movesHome(change);
-    if (isAtOnce) {
+    const isImmediate = options.dryRun === true || !this.#movesHome(change);
+    if (isImmediate) {
       done(undefined);
       return;
     }
@@ -157,8 +157,8 @@ export class ClusterAdmin {
   #decisiveRegion(change: SettingsChange): string | undefined {
     const { settings, nodes } = this.#node.state;
     const { home = settings.home, survive = settings.survive, givenUp = "" } = change;
-    const isAsked = change.home !== undefined || change.survive !== undefined;
-    if (!isAsked || home === "" || survive !== "region" || givenUp !== "") return undefined;
+    const isRequested = change.home !== undefined || change.survive !== undefined;
+    if (!isRequested || home === "" || survive !== "region" || givenUp !== "") return undefined;
     const voters = this.#node.raftStatus().membership.voters.map(({ id }) => id);
     return decisiveRegion({ nodes }, voters);
   }

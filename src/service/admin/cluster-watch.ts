@@ -18,7 +18,7 @@ import type { Resharding } from "./resharding.js";
 import type { ShardReport } from "./transfer-report.js";
 
 /** The latest known state. Its parts arrive separately. */
-export type Watched = {
+export type WatchedState = {
   readonly status: StatusReport | undefined;
   readonly traffic: ClusterTraffic;
   readonly hotKeys: readonly HotKeyReport[];
@@ -45,7 +45,7 @@ const neededVersion = 2;
 export class ClusterWatch {
   readonly #parts: ClusterWatchParts;
   readonly #listeners = new Set<() => void>();
-  #watched: Watched = unseen();
+  #watched: WatchedState = initialState();
   #statusAt: Instant = longAgo;
   #trafficAt: Instant = longAgo;
   #isQuerying = false;
@@ -58,7 +58,7 @@ export class ClusterWatch {
     });
   }
 
-  get watched(): Watched {
+  get watched(): WatchedState {
     return this.#watched;
   }
 
@@ -70,7 +70,7 @@ export class ClusterWatch {
     this.#listeners.add(listener);
     return () => {
       this.#listeners.delete(listener);
-      if (this.#listeners.size === 0) this.#watched = unseen();
+      if (this.#listeners.size === 0) this.#watched = initialState();
     };
   }
 
@@ -80,7 +80,7 @@ export class ClusterWatch {
       this.#isQuerying = true;
       this.#parts.admin.status((status) => {
         this.#isQuerying = false;
-        this.#learn({ status });
+        this.#update({ status });
       });
       if (this.#parts.node.state.underWay.size > 0) this.#requestProgress(now);
     }
@@ -88,13 +88,13 @@ export class ClusterWatch {
     this.#trafficAt = after(now, trafficMs);
     this.#requestTraffic(now);
     this.#parts.hotKeys.ask(after(now, responseMs), (response) => {
-      this.#learn({ hotKeys: response instanceof CacheError ? [] : response.keys });
+      this.#update({ hotKeys: response instanceof CacheError ? [] : response.keys });
     });
   }
 
   #requestProgress(now: Instant): void {
     this.#parts.resharding.reports(after(now, responseMs), (_state, reports) => {
-      this.#learn({ reports });
+      this.#update({ reports });
     });
   }
 
@@ -121,13 +121,13 @@ export class ClusterWatch {
     }
   }
 
-  #learn(update: Partial<Watched>): void {
+  #update(update: Partial<WatchedState>): void {
     if (this.#listeners.size === 0) return;
     this.#watched = { ...this.#watched, ...update };
     if (update.status !== undefined) for (const listener of [...this.#listeners]) listener();
   }
 }
 
-function unseen(): Watched {
+function initialState(): WatchedState {
   return { status: undefined, traffic: new ClusterTraffic(), hotKeys: [], reports: new Map() };
 }

@@ -46,19 +46,19 @@ export class ControlReader {
   readonly #node: NodeDriver;
   readonly #waiters: Waiters;
   /** When this node last knew a leader, or started. */
-  #ledAt: Instant;
+  #leaderSeenAt: Instant;
 
   constructor(node: NodeDriver, waiters: Waiters) {
     this.#node = node;
     this.#waiters = waiters;
-    this.#ledAt = node.options.ports.clock.now();
+    this.#leaderSeenAt = node.options.ports.clock.now();
     node.calls.serve("read-index", ({ reply }) => {
       node.readIndex((index) => {
         reply(readIndexResponse.encode(index));
       });
     });
     node.onTick((now) => {
-      if (node.leader !== undefined) this.#ledAt = now;
+      if (node.leader !== undefined) this.#leaderSeenAt = now;
     });
   }
 
@@ -68,8 +68,10 @@ export class ControlReader {
     const limit = earlier(deadline, after(clock.now(), barrierMs));
     this.#readIndex(limit, (index) => {
       this.whenApplied(index ?? 0, limit, (inTime) => {
-        const isLed = this.#node.leader !== undefined;
-        const leaderlessMs = isLed ? 0 : Math.max(1, Math.round(clock.now() - this.#ledAt));
+        const hasLeader = this.#node.leader !== undefined;
+        const leaderlessMs = hasLeader
+          ? 0
+          : Math.max(1, Math.round(clock.now() - this.#leaderSeenAt));
         respond(this.#node.state, { confirmed: index !== undefined && inTime, leaderlessMs });
       });
     });

@@ -46,15 +46,15 @@ export function healthFacts(sources: HealthSources): HealthFacts {
     if (record === undefined || record.state === "GONE" || record.state === "FENCED") return false;
     return asked === undefined || asked.reports.has(id);
   };
-  const isThere = ({ node, incarnation }: Member): boolean =>
+  const isAvailable = ({ node, incarnation }: Member): boolean =>
     isResponsive(node) && nodes.get(node)?.incarnation === incarnation;
   const serves = ({ id, primary }: (typeof shards)[number]): boolean =>
-    asked === undefined ? primary !== undefined && isThere(primary) : asked.serving.has(id);
+    asked === undefined ? primary !== undefined && isAvailable(primary) : asked.serving.has(id);
   // A single node also counts as lacking a second replica, since it has no redundancy.
   const possible = Math.max(2, members.filter(holdsItems).length);
   const wanted = Math.min(settings.copies, possible);
   const unserved = shards.filter((shard) => !serves(shard)).map(({ id }) => id);
-  const short = shards.filter(({ inSync }) => inSync.filter(isThere).length < wanted);
+  const short = shards.filter(({ inSync }) => inSync.filter(isAvailable).length < wanted);
   return {
     shards: {
       total: shards.length,

@@ -40,7 +40,7 @@ const checksNeeded = 4;
 const busyFrom = 0.6;
 const hotFrom = 0.25;
 /** The maximum utilization of a receiving node, relative to the offloaded node. */
-const helperShare = 0.5;
+const targetShare = 0.5;
 /** A node gets its shards back once hot keys use less than this fraction of its capacity. */
 const cooledBelow = 0.05;
 
@@ -63,12 +63,12 @@ export function offloadOf(
   let best: (Offload & { readonly requests: number }) | undefined;
   for (const { id: shard, primary, inSync } of state.shards) {
     if (primary?.node !== from || own.hotShards.has(shard)) continue;
-    const helpers = inSync
+    const targets = inSync
       .filter(({ node }) => node !== from && state.nodes.get(node)?.state === "ACTIVE")
       .map(({ node }) => ({ node, busy: work.get(node)?.busy ?? 1 }))
-      .filter(({ busy }) => busy <= own.busy * helperShare)
+      .filter(({ busy }) => busy <= own.busy * targetShare)
       .sort((a, b) => a.busy - b.busy);
-    const [helper] = helpers;
+    const [helper] = targets;
     const count = requests.get(shard) ?? 0;
     if (helper === undefined || count <= (best?.requests ?? 0)) continue;
     best = { shard, from, to: helper.node, requests: count };
@@ -110,18 +110,18 @@ export class HotNodeOffload {
 
   #evaluate(response: HotKeysOfAll, now: Instant): void {
     const work = workOf(response);
-    let inNeed: NodeId | undefined;
+    let overloaded: NodeId | undefined;
     for (const [id, one] of work) {
-      const looks = needsOffload(one) ? (this.#overloadedChecks.get(id) ?? 0) + 1 : 0;
-      this.#overloadedChecks.set(id, looks);
-      if (looks >= checksNeeded) inNeed ??= id;
+      const checks = needsOffload(one) ? (this.#overloadedChecks.get(id) ?? 0) + 1 : 0;
+      this.#overloadedChecks.set(id, checks);
+      if (checks >= checksNeeded) overloaded ??= id;
     }
     const { state } = this.#options.node;
     if (state.underWay.size > 0) return;
     this.#adopt(state);
     const back = this.#moveBack(state, work);
     if (back !== undefined) this.#handOver(back, true, now);
-    else if (inNeed !== undefined) this.#offloadFrom(inNeed, work, now);
+    else if (overloaded !== undefined) this.#offloadFrom(overloaded, work, now);
   }
 
   #offloadFrom(from: NodeId, work: ReadonlyMap<NodeId, NodeWork>, now: Instant): void {

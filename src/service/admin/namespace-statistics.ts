@@ -146,13 +146,16 @@ export function* countedByRole(
   readonly stats: NamespaceStats;
   readonly times: number;
 }> {
-  const [led, others] = [new Map<NamespaceStats, number>(), new Map<NamespaceStats, number>()];
+  const [primaries, others] = [
+    new Map<NamespaceStats, number>(),
+    new Map<NamespaceStats, number>(),
+  ];
   for (const { leads, stats } of countedBy(node, isExact)) {
     // All replicas of an unused namespace share one object, and most replicas are unused.
-    const seen = leads ? led : others;
+    const seen = leads ? primaries : others;
     seen.set(stats, (seen.get(stats) ?? 0) + 1);
   }
-  for (const [stats, times] of led) yield { leads: true, stats, times };
+  for (const [stats, times] of primaries) yield { leads: true, stats, times };
   for (const [stats, times] of others) yield { leads: false, stats, times };
 }
 

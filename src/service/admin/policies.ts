@@ -77,17 +77,17 @@ export class Policies {
     });
   }
 
-  apply(request: PolicyRequest, terms: ChangeTerms, respond: (changed: Changed) => void): void {
+  apply(request: PolicyRequest, options: ChangeTerms, respond: (changed: Changed) => void): void {
     const fail = (error: CacheError): void => respond({ ok: false, error });
-    this.#read(terms.deadline, fail, (state) => {
-      const remembered = rememberedOf(state, terms.requestId);
+    this.#read(options.deadline, fail, (state) => {
+      const remembered = rememberedOf(state, options.requestId);
       if (remembered !== undefined) {
         respond(remembered);
         return;
       }
-      this.#prepare(request, state, terms, (plan) => {
+      this.#prepare(request, state, options, (plan) => {
         if (plan instanceof CacheError) fail(plan);
-        else this.#parts.users.change(plan.command, terms, respond);
+        else this.#parts.users.change(plan.command, options, respond);
       });
     });
   }
@@ -103,7 +103,7 @@ export class Policies {
   #prepare(
     request: PolicyRequest,
     state: ControlState,
-    terms: Pick<ChangeTerms, "deadline" | "dryRun">,
+    options: Pick<ChangeTerms, "deadline" | "dryRun">,
     respond: Respond<Plan>,
   ): void {
     const plan = planOf(request, state);
@@ -111,10 +111,17 @@ export class Policies {
       respond(plan);
       return;
     }
-    this.#requireEmpty(mustBeEmpty(plan.command, state, request.force), terms.deadline, (error) => {
-      if (error !== undefined) respond(error);
-      else this.#parts.cluster.prepare(plan.settings, terms, (refusal) => respond(refusal ?? plan));
-    });
+    this.#requireEmpty(
+      mustBeEmpty(plan.command, state, request.force),
+      options.deadline,
+      (error) => {
+        if (error !== undefined) respond(error);
+        else
+          this.#parts.cluster.prepare(plan.settings, options, (refusal) =>
+            respond(refusal ?? plan),
+          );
+      },
+    );
   }
 
   #requireEmpty(checks: readonly EmptyCheck[], deadline: Instant, done: Respond<undefined>): void {

@@ -41,7 +41,7 @@ const defaultFloor: Load = { bytes: 64 * 1024 * 1024, requestsPerSecond: 2000 };
 /** A shard is split after needing it in this many consecutive checks. */
 const checksNeeded = 3;
 /** A hot shard has this many times the mean requests. */
-const hotTimes = 4;
+const hotFactor = 4;
 /** A node must have room for this many shards, or it cannot be given its exact share. */
 const shardsPerMemory = 8;
 /** With fewer shards for each node, a busy node cannot share its work evenly. */
@@ -125,8 +125,8 @@ export class SplitPolicy {
   #hot(sample: LoadSample): readonly Need[] {
     if (!hasRoom(sample)) return [];
     const measure = "requestsPerSecond";
-    const limit = hotTimes * meanOf(sample.loads, measure);
-    const reason = `it has at least ${hotTimes} times the mean requests, on a busy node`;
+    const limit = hotFactor * meanOf(sample.loads, measure);
+    const reason = `it has at least ${hotFactor} times the mean requests, on a busy node`;
     const overloaded = sample.loads.filter(({ isOverloaded }) => isOverloaded);
     return beyond(overloaded, { measure, limit, reason });
   }

@@ -28,13 +28,13 @@ type Namespaces = ReadonlyMap<
 export type ImportGateParts = {
   /** Returns the same object until a namespace changes. */
   readonly namespaces: () => Namespaces;
-  readonly workers: Pick<OriginWorkers, "ask" | "views">;
+  readonly workers: Pick<OriginWorkers, "submit" | "views">;
   readonly cache: Pick<ClientCache, "execute">;
   readonly clock: Clock;
   readonly timers: Timers;
 };
 
-export type RelayTerms = {
+export type RelayOptions = {
   readonly namespace: string;
   readonly deadline: Instant;
   readonly isRead: boolean;
@@ -46,7 +46,7 @@ export type Relayed = Extract<RelayResponse, { kind: "replies" | "item" | "keys"
 /** The polling interval, in milliseconds, for conditions that have no event. */
 const pauseMs = 10;
 /** The minimum remaining time for resending a request to an importer. */
-const againMsMin = 300;
+const resendMsMin = 300;
 
 export class ImportGate {
   readonly #parts: ImportGateParts;
@@ -89,7 +89,7 @@ export class ImportGate {
   note(
     note: ImportNote,
     text: string,
-    { namespace, deadline }: Omit<RelayTerms, "isRead">,
+    { namespace, deadline }: Omit<RelayOptions, "isRead">,
     done: () => void,
   ): void {
     const request = {
@@ -122,15 +122,15 @@ export class ImportGate {
    */
   relay(
     request: RelayRequest,
-    terms: RelayTerms,
+    options: RelayOptions,
     respond: (response: Relayed | CacheError | undefined) => void,
   ): void {
-    const { namespace, deadline, isRead } = terms;
+    const { namespace, deadline, isRead } = options;
     const { workers, clock, timers } = this.#parts;
     const task = { kind: "relay", question: relayRequest.encode(request), isRead } as const;
     const attempt = (): void => {
       if (!this.relays(namespace)) respond(undefined);
-      else workers.ask(task, { namespace, deadline }, (end) => take(responseOf(end)));
+      else workers.submit(task, { namespace, deadline }, (end) => take(responseOf(end)));
     };
     const take = (response: RelayResponse): void => {
       if (response.kind === "failed") respond(new CacheError(response.code, response.message));
@@ -139,7 +139,7 @@ export class ImportGate {
         // A rollback may have started since the importer's response.
         else timers.after(pauseMs, attempt);
       } else if (response.kind !== "again") respond(response);
-      else if (deadline - clock.now() >= againMsMin) timers.after(pauseMs, attempt);
+      else if (deadline - clock.now() >= resendMsMin) timers.after(pauseMs, attempt);
       else {
         const what = `namespace ${namespace} is being imported, and ${response.reason}`;
         respond(new CacheError("ORIGIN_FAILED", `${what}; see cachectl import status`));

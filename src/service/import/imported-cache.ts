@@ -35,7 +35,7 @@ export type ImportedParts = {
 
 const relayedKinds = new Set(["get", "load", "fill", "set", "delete", "touch", "increment"]);
 /** The longest that a step blocks at a time after the cutover, since a rollback waits for it. */
-const turnMs = 500;
+const blockMsMax = 500;
 /** The polling interval while waiting for another caller's load. */
 const loadPauseMs = 15;
 
@@ -62,30 +62,34 @@ export class ImportedCache implements ClientCache {
     ) {
       const text = `namespace ${namespace} rejects locks and rate limits until its import cutover`;
       respond({ ok: false, error: new CacheError("INVALID_ARGUMENT", text) });
-    } else this.#runHere(request, options, respond);
+    } else this.#runLocally(request, options, respond);
   }
 
-  #runHere(request: DataRequest, options: ExecuteOptions, respond: Respond): void {
+  #runLocally(request: DataRequest, options: ExecuteOptions, respond: Respond): void {
     if (isRead(request)) {
       this.#cache.execute(request, options, respond);
       return;
     }
     const ended = this.#parts.gate.beginWrite(request.namespace);
-    const isLong = request.kind === "step" && waitMsOf(request) > turnMs;
-    this.#cache.execute(isLong ? { ...request, waitMs: turnMs } : request, options, (executed) => {
-      ended();
-      respond(executed);
-    });
+    const isLong = request.kind === "step" && waitMsOf(request) > blockMsMax;
+    this.#cache.execute(
+      isLong ? { ...request, waitMs: blockMsMax } : request,
+      options,
+      (executed) => {
+        ended();
+        respond(executed);
+      },
+    );
   }
 
   #relay(request: DataRequest, options: ExecuteOptions, respond: Respond): void {
     const { gate, clock, timers } = this.#parts;
     const { deadline } = options;
-    const terms = { namespace: request.namespace, deadline, isRead: isRead(request) };
+    const callOptions = { namespace: request.namespace, deadline, isRead: isRead(request) };
     const waitUntil = Math.min(clock.now() + waitMsOf(request), deadline - 2 * loadPauseMs);
     const attempt = (): void =>
-      gate.relay({ kind: "item", request }, terms, (response) => {
-        if (response === undefined) return this.#runHere(request, options, respond);
+      gate.relay({ kind: "item", request }, callOptions, (response) => {
+        if (response === undefined) return this.#runLocally(request, options, respond);
         if (response instanceof CacheError) return respond({ ok: false, error: response });
         if (response.kind !== "item") return respond({ ok: false, error: unexpected() });
         const { reply } = response;
@@ -125,8 +129,8 @@ export function importedInvalidations(service: Invalidations, gate: ImportGate):
       }
       // No item of the source server has tags.
       if (!isRelayed || !result.ok || tags.length > 0) return respond(result);
-      const terms = { namespace, deadline, isRead: false };
-      gate.relay({ kind: "delete", keys }, terms, (response) => {
+      const options = { namespace, deadline, isRead: false };
+      gate.relay({ kind: "delete", keys }, options, (response) => {
         // The importer may have copied the items again before the switch.
         if (response === undefined) invalidate(invalidation, respond);
         else respond(response instanceof CacheError ? { ok: false, error: response } : result);
@@ -142,18 +146,18 @@ export function importedInvalidations(service: Invalidations, gate: ImportGate):
  * own. A scan that spans the cutover restarts, so keys may repeat but none is missed.
  */
 export function importedKeys(keys: Pick<KeyScan, "scan">, parts: ImportedParts): typeof keys {
-  const here: KeyScan["scan"] = (request, deadline, respond) => {
+  const local: KeyScan["scan"] = (request, deadline, respond) => {
     const cursor = request.cursor < cursorEnd ? request.cursor : 0;
     keys.scan({ ...request, cursor }, deadline, respond);
   };
   return {
     scan: (request, deadline, respond) => {
       if (request.isImporter === true || !parts.gate.relays(request.namespace)) {
-        return here(request, deadline, respond);
+        return local(request, deadline, respond);
       }
-      const terms = { namespace: request.namespace, deadline, isRead: true };
-      parts.gate.relay(scanRequest(request), terms, (response) => {
-        if (response === undefined) here(request, deadline, respond);
+      const options = { namespace: request.namespace, deadline, isRead: true };
+      parts.gate.relay(scanRequest(request), options, (response) => {
+        if (response === undefined) local(request, deadline, respond);
         else if (response instanceof CacheError) respond(response);
         else
           respond(

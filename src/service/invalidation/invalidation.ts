@@ -219,10 +219,10 @@ export class InvalidationService {
    */
   #regionOf({ region }: Invalidation): string | undefined {
     const { nodes } = this.#node.map();
-    const isThere = [...nodes.values()].some((one) => {
+    const isAvailable = [...nodes.values()].some((one) => {
       return one.region === region && one.state !== "GONE";
     });
-    return isThere ? region : nodes.get(this.#node.self)?.region;
+    return isAvailable ? region : nodes.get(this.#node.self)?.region;
   }
 
   /** Earlier cluster versions have no links, and cannot encode the field. */

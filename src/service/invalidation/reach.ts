@@ -114,7 +114,7 @@ class Observation {
   readonly #began: Instant;
   readonly #shards: readonly ObservedShard[];
   /** Whether all replicas are awaited, including partitioned ones. */
-  readonly #isEverywhere: boolean;
+  readonly #awaitsAll: boolean;
   #near: readonly Near[] = [];
   readonly #end: { readonly deadline: Instant; readonly done: (reach: Reach) => void };
 
@@ -130,9 +130,9 @@ class Observation {
     this.#namespace = request.namespace ?? "";
     this.#began = node.clock.now();
     this.#end = end;
-    const isAllMeant = request.region === undefined || isShutOut(node, request.region);
-    this.#isEverywhere = isAllMeant && mayReadOld(node, request.namespace);
-    this.#shards = observedShardsOf(node, request, this.#isEverywhere);
+    const includesAll = request.region === undefined || isPartitioned(node, request.region);
+    this.#awaitsAll = includesAll && mayServeStale(node, request.namespace);
+    this.#shards = observedShardsOf(node, request, this.#awaitsAll);
   }
 
   /** Also waits for near caches. Calls `onChange` whenever one confirms. */
@@ -156,7 +156,7 @@ class Observation {
       for (const replica of observed.copies) {
         if (replica.ms === undefined && has(this.#node, observed, replica.member))
           replica.ms = this.#elapsed();
-        if (replica.ms === undefined && !this.#isAway(replica.member)) open++;
+        if (replica.ms === undefined && !this.#isExempt(replica.member)) open++;
       }
       open += this.#openLinks(observed);
     }
@@ -183,11 +183,11 @@ class Observation {
    * region keeps serving stale-tolerant reads, so it must be reported to a caller that waits for
    * all.
    */
-  #isAway({ node, incarnation }: Member): boolean {
+  #isExempt({ node, incarnation }: Member): boolean {
     const address = this.#node.map().nodes.get(node);
     if (address?.incarnation !== incarnation || address.state === "GONE") return true;
     // ⚑ cut-off-copies-are-named
-    return address.state === "FENCED" && !this.#isEverywhere;
+    return address.state === "FENCED" && !this.#awaitsAll;
   }
 
   #elapsed(): number {
@@ -201,7 +201,7 @@ class Observation {
         shard,
         copies: [
           ...copies
-            .filter(({ member, ms }) => ms !== undefined || !this.#isAway(member))
+            .filter(({ member, ms }) => ms !== undefined || !this.#isExempt(member))
             .map(({ member, ms }) => ({ name: member.node as string, ms })),
           ...links.map(({ name, ms }) => ({ name: `link ${name}`, ms })),
         ],
@@ -215,17 +215,17 @@ class Observation {
  * Whether all nodes of a region are out of the cluster, as in a partition. A single missing node
  * has more likely crashed.
  */
-function isShutOut({ state }: DataNode, region: string): boolean {
+function isPartitioned({ state }: DataNode, region: string): boolean {
   return [...state.nodes.values()].every((one) => {
     return one.region !== region || one.state === "FENCED" || one.state === "GONE";
   });
 }
 
 /** Whether a node that is partitioned may continue answering reads of the namespace. */
-function mayReadOld({ state }: DataNode, namespace = ""): boolean {
+function mayServeStale({ state }: DataNode, namespace = ""): boolean {
   const { readMode, staleIfCutOff } = state.namespaces.get(namespace)?.config ?? {};
-  const isLax = readMode === "session" || readMode === "any" || staleIfCutOff === true;
-  return isLax || state.settings.home !== "";
+  const allowsStale = readMode === "session" || readMode === "any" || staleIfCutOff === true;
+  return allowsStale || state.settings.home !== "";
 }
 
 /** The links that must confirm, whether or not their workers are running. */
@@ -244,25 +244,26 @@ export function awaitedLinks(
 function observedShardsOf(
   node: DataNode,
   request: ReachRequest,
-  isEverywhere: boolean,
+  awaitsAll: boolean,
 ): ObservedShard[] {
   const { positions, region } = request;
   const linkNames = awaitedLinks(node, request);
   const { nodes } = node.map();
   // A node that is partitioned may still answer from replicas that the map no longer lists.
-  const shutOut = [...node.state.nodes.values()].filter((one) => {
-    return isEverywhere && one.state === "FENCED" && holdsItems(one);
+  const partitioned = [...node.state.nodes.values()].filter((one) => {
+    return awaitsAll && one.state === "FENCED" && holdsItems(one);
   });
-  const isMeant = (id: NodeId): boolean => region === undefined || nodes.get(id)?.region === region;
+  const isIncluded = (id: NodeId): boolean =>
+    region === undefined || nodes.get(id)?.region === region;
   const observed: ObservedShard[] = [];
   for (const { shard, sequence } of positions) {
     const driver = node.shard(shard);
     const record = driver?.record;
     if (driver === undefined || record?.primary === undefined || !driver.mayServe()) continue;
     const all = [record.primary, ...record.backups, ...followersOf(record)];
-    const listed = all.filter((member) => isMeant(member.node));
-    const unlisted = shutOut.map(memberOf).filter((member) => {
-      return isMeant(member.node) && !hasMember(listed, member);
+    const listed = all.filter((member) => isIncluded(member.node));
+    const unlisted = partitioned.map(memberOf).filter((member) => {
+      return isIncluded(member.node) && !hasMember(listed, member);
     });
     const members = [...listed, ...unlisted];
     const copies = members.map((member) => ({ member, ms: undefined }));

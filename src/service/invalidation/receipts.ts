@@ -38,13 +38,13 @@ const trace = struct({
 });
 export type Trace = ValueOf<typeof trace>;
 
-/** The response to a request for a receipt; undefined means this node does not know it. */
 /** The id of a receipt. */
 export const traceRequest = message(text());
+/** The receipt's trace; undefined if this node does not have it. */
 export const traceResponse = message(optional(trace));
 
 /** An invalidation to track. */
-export type Followed = {
+export type TrackedInvalidation = {
   readonly namespace: string;
   readonly isKeysOnly: boolean;
   readonly isLocal: boolean;
@@ -74,7 +74,7 @@ const followedMax = 256;
  * the retry delay for a shard without a primary.
  */
 const requestMs = 2000;
-const againMs = 100;
+const retryMs = 100;
 
 export class Receipts {
   readonly #node: DataNode;
@@ -100,12 +100,12 @@ export class Receipts {
    * Records and tracks an invalidation, and returns its id. Calls `done` once, with the replicas
    * and near caches of each shard that did not confirm by the deadline.
    */
-  follow(followed: Followed, done: ReceiptListener): string {
+  follow(followed: TrackedInvalidation, done: ReceiptListener): string {
     const id = this.#nextId();
     const receipt = new Receipt(id, followed, done);
     this.#store(id, receipt);
     // ⚑ callers-before-traces
-    if (this.#open.size >= followedMax && followed.isAwaited) this.#giveUpTrace(followed.began);
+    if (this.#open.size >= followedMax && followed.isAwaited) this.#evictTrace(followed.began);
     if (this.#open.size >= followedMax) receipt.end(followed.began);
     else {
       this.#open.add(receipt);
@@ -162,7 +162,7 @@ export class Receipts {
   }
 
   /** Stops tracking one invalidation without a waiting caller, to make room for another. */
-  #giveUpTrace(now: Instant): void {
+  #evictTrace(now: Instant): void {
     for (const receipt of this.#open) {
       if (receipt.followed.isAwaited) continue;
       this.#open.delete(receipt);
@@ -182,7 +182,7 @@ export class Receipts {
       receipt.end(now);
       return;
     }
-    if (receipt.asking > 0 || now < receipt.nextAt) return;
+    if (receipt.inFlight > 0 || now < receipt.nextAt) return;
     const map = this.#node.map();
     const byNode = new Map<NodeId, ShardId[]>();
     for (const shard of receipt.missing()) {
@@ -192,11 +192,11 @@ export class Receipts {
       if (shards === undefined) byNode.set(to, [shard]);
       else shards.push(shard);
     }
-    receipt.nextAt = after(now, againMs);
-    for (const [to, shards] of byNode) this.#ask(receipt, to, shards);
+    receipt.nextAt = after(now, retryMs);
+    for (const [to, shards] of byNode) this.#query(receipt, to, shards);
   }
 
-  #ask(receipt: Receipt, to: NodeId, shards: readonly ShardId[]): void {
+  #query(receipt: Receipt, to: NodeId, shards: readonly ShardId[]): void {
     const { clock, calls, self } = this.#node;
     const requestedAt = clock.now();
     const deadline = earlier(receipt.followed.deadline, after(requestedAt, requestMs));
@@ -209,9 +209,9 @@ export class Receipts {
       isKeysOnly,
       isLocal,
     };
-    receipt.asking++;
+    receipt.inFlight++;
     const onResponse = (reach: Reach | undefined): void => {
-      receipt.asking--;
+      receipt.inFlight--;
       if (reach !== undefined) receipt.take(to, reach, requestedAt);
       this.#check(receipt, clock.now());
     };
@@ -227,7 +227,7 @@ export class Receipts {
   }
 }
 
-type Delivered = Pick<Followed, "namespace" | "began" | "parts">;
+type Delivered = Pick<TrackedInvalidation, "namespace" | "began" | "parts">;
 
 /** Holds one number per shard, and builds the trace on demand: few traces are ever read. */
 class DeliveredReceipt {
@@ -266,9 +266,9 @@ type Part = {
 
 class Receipt {
   readonly #id: string;
-  readonly followed: Followed;
+  readonly followed: TrackedInvalidation;
   /** The number of open requests, and when the next may be sent. */
-  asking = 0;
+  inFlight = 0;
   nextAt: Instant;
   readonly #parts = new Map<ShardId, Part>();
   /** For shards that were split off, the shard that applied the invalidation. */
@@ -280,7 +280,7 @@ class Receipt {
   #resubscribedAt: Instant = longAgo;
   #done: ReceiptListener | undefined;
 
-  constructor(id: string, followed: Followed, done: ReceiptListener) {
+  constructor(id: string, followed: TrackedInvalidation, done: ReceiptListener) {
     this.#id = id;
     this.followed = followed;
     this.nextAt = followed.began;
@@ -319,7 +319,10 @@ class Receipt {
   }
 
   /** Waits for a shard's replicas to have the part. False if a later part is already waited for. */
-  #follow(shard: ShardId, { epoch: at, sequence: last }: Followed["parts"][number]): boolean {
+  #follow(
+    shard: ShardId,
+    { epoch: at, sequence: last }: TrackedInvalidation["parts"][number],
+  ): boolean {
     const existing = this.#parts.get(shard);
     // With several keys of one shard, a replica that has the last one has them all.
     // ⚑ receipt-waits-for-last-key

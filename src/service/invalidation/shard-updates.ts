@@ -10,7 +10,7 @@ import type { SlotRange } from "../../model/shard-map.js";
 import type { StreamEntry } from "../../replication/replication-log.js";
 
 /** One invalidation. It affects values that were read before its sequence. */
-export type Forget =
+export type InvalidationEvent =
   /** The item, if its version is lower than the sequence. */
   | (Named & { readonly kind: "key"; readonly key: Uint8Array })
   /** Every item with the tag. */
@@ -34,7 +34,7 @@ export type ShardUpdate = {
   readonly epoch: Epoch;
   /** The subscriber is up to date through this sequence. */
   readonly sequence: Sequence;
-  readonly events: readonly Forget[];
+  readonly events: readonly InvalidationEvent[];
   /** Everything that the subscriber holds of the shard is stale. */
   readonly gap: boolean;
   /** Only in the first update of an epoch. */
@@ -68,7 +68,7 @@ export class ShardReader {
   readonly #reportsAll: boolean;
   readonly #namespaces = new Map<NamespaceId, NamespaceFacts>();
   /** When the names of the namespaces were last read. */
-  #begun: { driver: ShardDriver; epoch: Epoch; configsLoggedTo: number } | undefined;
+  #namesReadAt: { driver: ShardDriver; epoch: Epoch; configsLoggedTo: number } | undefined;
   /** The last part that was read. Most subscribers are at the same position. */
   #last: Part | undefined;
   /** The replica at the last check: its driver, epoch, end of log, and whether it served. */
@@ -114,10 +114,10 @@ export class ShardReader {
   begin(driver: ShardDriver): void {
     const { configsLoggedTo } = driver;
     const epoch = driver.replica.epoch();
-    if (this.#begun?.driver === driver && this.#begun.epoch === epoch) {
-      if (this.#begun.configsLoggedTo === configsLoggedTo) return;
+    if (this.#namesReadAt?.driver === driver && this.#namesReadAt.epoch === epoch) {
+      if (this.#namesReadAt.configsLoggedTo === configsLoggedTo) return;
     } else this.#last = undefined;
-    this.#begun = { driver, epoch, configsLoggedTo };
+    this.#namesReadAt = { driver, epoch, configsLoggedTo };
     for (const { id, name, config } of driver.store.namespaces()) {
       this.#namespaces.set(id, { name, isCached: this.#reportsAll || config.nearAllowed });
     }
@@ -129,7 +129,7 @@ export class ShardReader {
     const { records } = driver.replica;
     if (last?.from === from && last.filter === filter && last.next === records.end) return last;
     const end = Math.min(records.end, from + recordsPerPartMax);
-    const events: Forget[] = [];
+    const events: InvalidationEvent[] = [];
     let next = from;
     let sequence = 0 as Sequence;
     for (let bytes = 0; next < end && bytes < bytesPerPartMax; next++) {
@@ -142,7 +142,7 @@ export class ShardReader {
       // ⚑ near-hears-whole-step
       const changes = recordsIn(evictionAsDelete(record));
       for (const change of changes) {
-        const event = this.#forgetOf({ record: change, sequence, unnamed }, previous);
+        const event = this.#eventOf({ record: change, sequence, unnamed }, previous);
         if (event === undefined) continue;
         if (event.kind !== "lost" && filter?.has(event.namespace) === false) continue;
         events.push(event);
@@ -150,18 +150,18 @@ export class ShardReader {
       }
     }
     const where = { shard: this.#shard, epoch: driver.replica.epoch(), sequence };
-    const nothingElse = { gap: false, slots: undefined, ended: false };
-    const update = events.length === 0 ? undefined : { events, ...where, ...nothingElse };
+    const updateDefaults = { gap: false, slots: undefined, ended: false };
+    const update = events.length === 0 ? undefined : { events, ...where, ...updateDefaults };
     const part = { from, next, filter, sequence, update };
     this.#last = part;
     return part;
   }
 
   /** The invalidation in a record. Expirations produce none: near caches know the TTL. */
-  #forgetOf(
+  #eventOf(
     { record, sequence, unnamed }: Pick<StreamEntry, "record" | "sequence" | "unnamed">,
     previous: () => Sequence,
-  ): Forget | undefined {
+  ): InvalidationEvent | undefined {
     if (record.kind === "epoch") return { kind: "lost", after: previous(), sequence };
     // All values read earlier are now invalid.
     if (record.kind === "distrust") return { kind: "lost", after: 0 as Sequence, sequence };
@@ -186,7 +186,7 @@ export class ShardReader {
         return facts.isCached ? { kind: "tag", ...named, tag: record.tag } : undefined;
       case "soften": {
         const target = record.tag === "" ? { kind: "namespace" } : { kind: "tag", tag: record.tag };
-        return facts.isCached ? ({ ...target, ...named } as Forget) : undefined;
+        return facts.isCached ? ({ ...target, ...named } as InvalidationEvent) : undefined;
       }
       case "invalidate-namespace":
       case "drop":

@@ -48,7 +48,7 @@ export type ReadPosition = {
 };
 
 /** The subscriber's read cursor in one shard. */
-type Follower = Listable & {
+type ShardCursor = Listable & {
   readonly shard: ShardId;
   readonly reader: ShardReader;
   /** The subscriber's position, and the last sequence sent to it. */
@@ -73,7 +73,7 @@ const awaitedMax = 1024;
  * The minimum interval between marks that no caller waits for: each takes a message to the
  * subscriber and one back.
  */
-const marksApartMs = 200;
+const markIntervalMs = 200;
 /**
  * How long after an answered probe the subscriber may still use its values. It allows for a slow
  * clock and a long event-loop turn.
@@ -85,9 +85,9 @@ export class Subscription {
   readonly namespaces: NamespaceFilter;
   readonly #node: Pick<DataNode, "shard" | "clock" | "state">;
   readonly #subscriber: Subscriber;
-  readonly #followers = new Map<ShardId, Follower>();
+  readonly #cursors = new Map<ShardId, ShardCursor>();
   /** Shards that may have updates. */
-  readonly #due = new WorkList<Follower>();
+  readonly #due = new WorkList<ShardCursor>();
   #isFull = false;
   #probe = 0;
   #mark = 0;
@@ -131,10 +131,10 @@ export class Subscription {
 
   /** Subscribes to a shard from a position, replacing any earlier position. */
   follow(reader: ShardReader, { shard, epoch, sequence }: ReadPosition): void {
-    const before = this.#followers.get(shard);
+    const before = this.#cursors.get(shard);
     if (before !== undefined) this.#due.delete(before);
     const cursor = { epoch, sequence, sent: sequence, driver: undefined, next: 0 };
-    const follower: Follower = {
+    const follower: ShardCursor = {
       isListed: false,
       shard,
       reader,
@@ -142,7 +142,7 @@ export class Subscription {
       loggedAtProbe: Number.POSITIVE_INFINITY,
       ...cursor,
     };
-    this.#followers.set(shard, follower);
+    this.#cursors.set(shard, follower);
     this.#due.add(follower);
   }
 
@@ -157,9 +157,9 @@ export class Subscription {
 
   /** Marks a shard as having updates. False if the subscriber does not follow it. */
   note(shard: ShardId): boolean {
-    const follower = this.#followers.get(shard);
-    if (follower !== undefined) this.#due.add(follower);
-    return follower !== undefined;
+    const cursor = this.#cursors.get(shard);
+    if (cursor !== undefined) this.#due.add(cursor);
+    return cursor !== undefined;
   }
 
   /** The subscriber requests confirmation that it is up to date. */
@@ -168,7 +168,7 @@ export class Subscription {
     // Under steady writes, a link's probe would never be answered if the next one replaced it.
     else if (this.#probe === 0) {
       this.#probe = number;
-      for (const one of this.#followers.values()) {
+      for (const one of this.#cursors.values()) {
         one.loggedAtProbe = this.#node.shard(one.shard)?.store.links.newest ?? 0;
       }
     }
@@ -179,7 +179,7 @@ export class Subscription {
   #awaitsReplication(): boolean {
     // ⚑ link-proof-awaits-replication
     if (this.#probe === 0 || this.#subscriber.link === undefined) return false;
-    return [...this.#followers.values()].some(({ driver, sequence, loggedAtProbe }) => {
+    return [...this.#cursors.values()].some(({ driver, sequence, loggedAtProbe }) => {
       return driver !== undefined && sequence < Math.min(loggedAtProbe, driver.store.links.newest);
     });
   }
@@ -211,7 +211,7 @@ export class Subscription {
   }
 
   /** Call it every tick. Sends due marks, and a keepalive when the stream has been idle. */
-  beat(now: Instant, silenceMs: number): void {
+  tick(now: Instant, silenceMs: number): void {
     if (this.#isMarkDue(now)) this.flush();
     if (this.#isFull || now - this.#sentAt < silenceMs) return;
     this.#checkAll();
@@ -239,7 +239,7 @@ export class Subscription {
       }
       if (mark !== 0) {
         this.#markSent = mark;
-        this.#markDueAt = after(now, marksApartMs);
+        this.#markDueAt = after(now, markIntervalMs);
       }
       this.#send({ shards, answers, mark });
     }
@@ -257,13 +257,13 @@ export class Subscription {
   }
 
   #checkAll(): void {
-    for (const follower of this.#followers.values()) this.#due.add(follower);
+    for (const cursor of this.#cursors.values()) this.#due.add(cursor);
   }
 
   #gather(): ShardUpdate[] {
     const updates: ShardUpdate[] = [];
-    this.#due.run((follower) => {
-      for (let part = this.#next(follower); part !== undefined; part = this.#next(follower)) {
+    this.#due.run((cursor) => {
+      for (let part = this.#next(cursor); part !== undefined; part = this.#next(cursor)) {
         updates.push(part);
         if (updates.length >= partsPerNotificationMax) return false;
       }
@@ -273,90 +273,89 @@ export class Subscription {
   }
 
   /** The next update for a shard's cursor; undefined if there is none. */
-  #next(follower: Follower): ShardUpdate | undefined {
-    const driver = this.#node.shard(follower.shard);
+  #next(cursor: ShardCursor): ShardUpdate | undefined {
+    const driver = this.#node.shard(cursor.shard);
     // Without a lease, this node proves nothing ⚑: a successor may have logged newer records.
     // ⚑ proof-needs-lease
     if (driver === undefined || !driver.mayServe()) {
-      return follower.driver === undefined ? undefined : this.#end(follower);
+      return cursor.driver === undefined ? undefined : this.#end(cursor);
     }
     const { link } = this.#subscriber;
-    if (link !== undefined) return this.#nextLinked(link, follower, driver);
+    if (link !== undefined) return this.#nextLinked(link, cursor, driver);
     const { replica } = driver;
-    if (follower.driver !== driver || follower.epoch !== replica.epoch()) {
-      return this.#begin(follower, driver);
+    if (cursor.driver !== driver || cursor.epoch !== replica.epoch()) {
+      return this.#begin(cursor, driver);
     }
-    while (follower.next < replica.records.end) {
-      const part = follower.reader.read(driver, follower.next, this.namespaces);
-      if (part === undefined) return this.#begin(follower, driver);
-      follower.next = part.next;
-      follower.sequence = part.sequence;
+    while (cursor.next < replica.records.end) {
+      const part = cursor.reader.read(driver, cursor.next, this.namespaces);
+      if (part === undefined) return this.#begin(cursor, driver);
+      cursor.next = part.next;
+      cursor.sequence = part.sequence;
       if (part.update === undefined) continue;
-      follower.sent = part.sequence;
+      cursor.sent = part.sequence;
       return part.update;
     }
     return undefined;
   }
 
-  #nextLinked(link: LinkReader, follower: Follower, driver: ShardDriver): ShardUpdate | undefined {
+  #nextLinked(link: LinkReader, cursor: ShardCursor, driver: ShardDriver): ShardUpdate | undefined {
     const epoch = driver.replica.epoch();
-    const isFirst = follower.driver !== driver || follower.epoch !== epoch;
-    const update = linkUpdate(driver, link, follower, this.#node.state);
-    if (update === undefined) return follower.driver && this.#end(follower);
+    const isFirst = cursor.driver !== driver || cursor.epoch !== epoch;
+    const update = linkUpdate(driver, link, cursor, this.#node.state);
+    if (update === undefined) return cursor.driver && this.#end(cursor);
     const { sequence, events, gap } = update;
-    follower.driver = driver;
-    follower.epoch = epoch;
-    follower.sequence = sequence;
+    cursor.driver = driver;
+    cursor.epoch = epoch;
+    cursor.sequence = sequence;
     // A receipt awaits the sequence of the change, which follows its link record.
     // ⚑ link-position-covers-change
-    const isOwed = follower.sent < Math.min(sequence, follower.loggedAtEvents);
-    if (isFirst || gap || events.length > 0) follower.loggedAtEvents = driver.replica.last();
-    else if (!isOwed) return undefined;
-    follower.sent = sequence;
-    return updateOf(follower, { events, gap, slots: isFirst ? driver.record?.slots : undefined });
+    const isPending = cursor.sent < Math.min(sequence, cursor.loggedAtEvents);
+    if (isFirst || gap || events.length > 0) cursor.loggedAtEvents = driver.replica.last();
+    else if (!isPending) return undefined;
+    cursor.sent = sequence;
+    return updateOf(cursor, { events, gap, slots: isFirst ? driver.record?.slots : undefined });
   }
 
   /** Starts to read a shard that is served here, after the subscriber's position if possible. */
-  #begin(follower: Follower, driver: ShardDriver): ShardUpdate {
+  #begin(cursor: ShardCursor, driver: ShardDriver): ShardUpdate {
     const { replica } = driver;
-    const isNew = follower.epoch === 0;
+    const isNew = cursor.epoch === 0;
     // After a merge, the subscriber may associate this shard ID with other slots, and vice versa.
     // ⚑ merge-is-a-gap
-    const isOther = isReplaced(follower.epoch, driver.record);
-    const shared =
-      isNew || isOther ? undefined : replica.sharedWith(follower.epoch, follower.sequence);
+    const isOther = isReplaced(cursor.epoch, driver.record);
+    const shared = isNew || isOther ? undefined : replica.sharedWith(cursor.epoch, cursor.sequence);
     const next = shared === undefined ? undefined : replica.records.indexAfter(shared);
-    follower.reader.begin(driver);
-    follower.driver = driver;
-    follower.epoch = replica.epoch();
-    follower.next = next ?? replica.records.end;
-    follower.sequence = next === undefined || shared === undefined ? replica.last() : shared;
-    follower.sent = follower.sequence;
+    cursor.reader.begin(driver);
+    cursor.driver = driver;
+    cursor.epoch = replica.epoch();
+    cursor.next = next ?? replica.records.end;
+    cursor.sequence = next === undefined || shared === undefined ? replica.last() : shared;
+    cursor.sent = cursor.sequence;
     const gap = isOther || (next === undefined && !isNew);
-    return updateOf(follower, { gap, slots: driver.record?.slots });
+    return updateOf(cursor, { gap, slots: driver.record?.slots });
   }
 
-  #end(follower: Follower): ShardUpdate {
-    this.#followers.delete(follower.shard);
-    this.#due.delete(follower);
-    follower.driver = undefined;
-    return updateOf(follower, { ended: true });
+  #end(cursor: ShardCursor): ShardUpdate {
+    this.#cursors.delete(cursor.shard);
+    this.#due.delete(cursor);
+    cursor.driver = undefined;
+    return updateOf(cursor, { ended: true });
   }
 
   /** Positions that advanced without an invalidation. */
   #cursorUpdate(): ShardUpdate[] {
     const updates: ShardUpdate[] = [];
-    for (const follower of this.#followers.values()) {
-      if (follower.driver === undefined || follower.sent === follower.sequence) continue;
-      follower.sent = follower.sequence;
-      updates.push(updateOf(follower, {}));
+    for (const cursor of this.#cursors.values()) {
+      if (cursor.driver === undefined || cursor.sent === cursor.sequence) continue;
+      cursor.sent = cursor.sequence;
+      updates.push(updateOf(cursor, {}));
     }
     return updates;
   }
 }
 
-function updateOf(follower: Follower, more: Partial<ShardUpdate>): ShardUpdate {
-  const { shard, epoch, sequence } = follower;
+function updateOf(cursor: ShardCursor, more: Partial<ShardUpdate>): ShardUpdate {
+  const { shard, epoch, sequence } = cursor;
   const nothing = { events: [], gap: false, slots: undefined, ended: false };
   return { shard, epoch, sequence, ...nothing, ...more };
 }

@@ -45,7 +45,7 @@ export class Subscriptions {
     node.onProgress(() => this.#progress(false));
     node.onTick((now) => {
       this.#progress(true);
-      for (const subscription of this.#open) subscription.beat(now, silenceMs);
+      for (const subscription of this.#open) subscription.tick(now, silenceMs);
       return this.#open.size > 0 && "again";
     });
   }

@@ -170,13 +170,13 @@ export class IncomingLinks {
     };
     if (known?.name === link.name && namespaces.every((one) => covers(known, one))) return "known";
     const others = links.filter((one) => one !== known);
-    const isNamesake = (one: IncomingLink): boolean => name !== "" && one.name === name;
+    const hasSameName = (one: IncomingLink): boolean => name !== "" && one.name === name;
     if (
-      others.some((one) => isNamesake(one) && one.clusterId !== replaces && this.#isConnected(one))
+      others.some((one) => hasSameName(one) && one.clusterId !== replaces && this.#isConnected(one))
     ) {
       return new CacheError("CONFLICT", `another cluster is linked to the target as ${name}`);
     }
-    const replaced = others.filter((one) => isNamesake(one) || one.clusterId === replaces);
+    const replaced = others.filter((one) => hasSameName(one) || one.clusterId === replaces);
     // Without a name, a rebuilt region cannot be told from a new one.
     const mayReplace = others.some(
       (one) => (one.name === "" || name === "") && this.#silenceMs(one) >= silenceMsMax,
@@ -248,8 +248,8 @@ export class IncomingLinks {
   }
 
   #isConnected(link: IncomingLink): boolean {
-    const isHeard = this.#progress.get(link.clusterId)?.lastContactAt !== undefined;
-    return isHeard && this.#silenceMs(link) < silenceMsMax;
+    const hasResponded = this.#progress.get(link.clusterId)?.lastContactAt !== undefined;
+    return hasResponded && this.#silenceMs(link) < silenceMsMax;
   }
 
   #silenceMs({ clusterId }: IncomingLink): number {

@@ -37,13 +37,13 @@ const linkStatus = struct({
 export type LinkStatus = ValueOf<typeof linkStatus>;
 const statusMessage = message(list(linkStatus));
 
-type Heard = {
+type LastReport = {
   readonly report: LinkReport | undefined;
   /** The time of the report, or when this node began to expect one. */
   readonly lastContactAt: Instant;
 };
 
-type Worker = Heard & {
+type Worker = LastReport & {
   readonly delivered: Map<ShardId, LinkPosition & Pick<LinkReport, "rejected">>;
 };
 
@@ -51,7 +51,7 @@ type Link = {
   readonly workers: Map<LinkReader, Worker>;
   /** Invalidations up to here may have been replaced by a gap that spared their items. */
   readonly sparedThrough: Map<ShardId, number>;
-  last: Heard;
+  last: LastReport;
 };
 
 /** Workers report five times a second. After this long, one counts as absent. */
@@ -129,7 +129,7 @@ export class LinkProgress {
     });
   }
 
-  #statusOf(name: string, { report, lastContactAt }: Heard): LinkStatus {
+  #statusOf(name: string, { report, lastContactAt }: LastReport): LinkStatus {
     const { clock, self } = this.#node;
     const silentMs = Math.ceil(clock.now() - lastContactAt);
     const isConnected = report !== undefined && silentMs < silenceMsMax;
@@ -165,7 +165,7 @@ export class LinkProgress {
   }
 
   /** The worst state of each link at any primary. */
-  everywhere(deadline: Instant, done: (links: readonly LinkStatus[]) => void): void {
+  clusterStatus(deadline: Instant, done: (links: readonly LinkStatus[]) => void): void {
     const { calls, self, state } = this.#node;
     const seen = this.local();
     const primaries = new Set(this.#node.map().shards.flatMap((one) => one.primary?.node ?? []));

@@ -11,7 +11,7 @@ import { gapTag, positionIn, type StoredPosition } from "../../model/links.js";
 import { firstSequence, ordinalOf } from "../../model/sequence.js";
 import { isReplaced } from "../../model/shard-map.js";
 import type { DataNode } from "../data-node.js";
-import type { Forget } from "../invalidation/shard-updates.js";
+import type { InvalidationEvent } from "../invalidation/shard-updates.js";
 
 export type LinkPosition = { readonly epoch: Epoch; readonly sequence: Sequence };
 
@@ -27,7 +27,7 @@ export type LinkReader = {
 export type LinkUpdate = {
   /** The subscriber's new position. */
   readonly sequence: Sequence;
-  readonly events: readonly Forget[];
+  readonly events: readonly InvalidationEvent[];
   /** Whether invalidations were missed. The events then cover the namespaces concerned. */
   readonly gap: boolean;
 };
@@ -74,7 +74,7 @@ export function linkUpdate(
   const missed = mayHaveMissed ? [...linkedIn(state.namespaces).values()].filter(isMissed) : [];
   const gap = missed.length > 0;
   const events = missed.map(
-    ({ name }): Forget => ({ kind: "namespace", namespace: name, sequence: end, gap }),
+    ({ name }): InvalidationEvent => ({ kind: "namespace", namespace: name, sequence: end, gap }),
   );
   let bytes = 0;
   for (const { sequence, names } of links.after(Math.max(read, lowest(stored)) as Sequence)) {
@@ -110,13 +110,16 @@ function lostThrough(
   return isComplete ? 0 : 1;
 }
 
-function eventsOf({ name, soft, keys, tags }: LinkedNames, sequence: Sequence): Forget[] {
+function eventsOf(
+  { name, soft, keys, tags }: LinkedNames,
+  sequence: Sequence,
+): InvalidationEvent[] {
   const common = { namespace: name, sequence, soft };
   // ⚑ link-outage-is-gap
   if (tags[0] === gapTag) return [{ kind: "namespace", gap: true, ...common }];
   if (keys.length + tags.length === 0) return [{ kind: "namespace", ...common }];
   return [
-    ...keys.map((key): Forget => ({ kind: "key", key, ...common })),
-    ...tags.map((tag): Forget => ({ kind: "tag", tag, ...common })),
+    ...keys.map((key): InvalidationEvent => ({ kind: "key", key, ...common })),
+    ...tags.map((tag): InvalidationEvent => ({ kind: "tag", tag, ...common })),
   ];
 }

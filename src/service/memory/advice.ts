@@ -4,7 +4,7 @@ import type { MemoryAdvice } from "../../model/statistics/memory-report.js";
 import { type MissCurve, missesPerSecondAt } from "../../model/statistics/miss-curve.js";
 
 /** A namespace as a candidate for memory moves. */
-export type Contender = {
+export type MemoryCandidate = {
   readonly name: string;
   readonly maxBytes: number;
   readonly bytes: number;
@@ -23,7 +23,7 @@ const gainedReadsMin = 30;
  */
 const gainFactorMin = 1.5;
 /** A smaller move is preferred if it achieves this fraction of the best move's benefit. */
-const nearlyAll = 0.95;
+const goodEnoughRatio = 0.95;
 /** Without a curve, a namespace keeps this multiple of its current usage. */
 const headroom = 1.5;
 /** The candidate sizes, as fractions of the largest possible move. */
@@ -32,14 +32,14 @@ const adviceMax = 5;
 
 /** Moves that share no namespace, the best first. */
 export function adviceFor(
-  contenders: readonly Contender[],
+  candidates: readonly MemoryCandidate[],
   isAllowed: (from: string, to: string) => boolean = () => true,
 ): MemoryAdvice[] {
   // Among namespaces without a curve, those with the most free space are the best donors.
-  const idle = contenders
+  const idle = candidates
     .filter(({ curve }) => curve === undefined)
     .sort((a, b) => spareBytesOf(b) - spareBytesOf(a));
-  const measured = contenders.filter(({ curve }) => curve !== undefined);
+  const measured = candidates.filter(({ curve }) => curve !== undefined);
   const receivers = measured.sort((a, b) => gainOf(b) - gainOf(a)).slice(0, 2 * adviceMax);
   const moves = [...measured, ...idle.slice(0, adviceMax)]
     .flatMap((from) =>
@@ -65,7 +65,7 @@ export function roundBytes(bytes: number): number {
   return Math.floor(bytes / step) * step;
 }
 
-function bestMove(from: Contender, to: Contender): MemoryAdvice | undefined {
+function bestMove(from: MemoryCandidate, to: MemoryCandidate): MemoryAdvice | undefined {
   const { curve } = to;
   // The curve only covers sizes from half to four times the current size.
   const max = Math.min(spareBytesOf(from), 3 * to.maxBytes);
@@ -77,26 +77,27 @@ function bestMove(from: Contender, to: Contender): MemoryAdvice | undefined {
     const bytes = roundBytes((max * part) / tries);
     const gain = missesOf(to, 0) - missesOf(to, bytes);
     const loss = Math.max(0, missesOf(from, -bytes) - missesOf(from, 0));
-    const pays = gain >= gainFactorMin * loss && gain - loss >= savedPartMin * missesPerSecond;
-    if (!pays || gain < gainMin) continue;
+    const isWorthwhile =
+      gain >= gainFactorMin * loss && gain - loss >= savedPartMin * missesPerSecond;
+    if (!isWorthwhile || gain < gainMin) continue;
     const missesPerSecondAfter = missesPerSecond - gain + loss;
     moves.push({ from: from.name, to: to.name, bytes, missesPerSecond, missesPerSecondAfter });
   }
   const best = Math.max(...moves.map(savedBy));
-  return moves.find((move) => savedBy(move) >= nearlyAll * best);
+  return moves.find((move) => savedBy(move) >= goodEnoughRatio * best);
 }
 
-function spareBytesOf({ maxBytes, bytes, curve, keptBytes }: Contender): number {
+function spareBytesOf({ maxBytes, bytes, curve, keptBytes }: MemoryCandidate): number {
   return maxBytes - Math.max(keptBytes, maxBytes / 2, curve === undefined ? headroom * bytes : 0);
 }
 
 /** The namespace's misses per second with this many additional bytes. */
-function missesOf({ curve, maxBytes }: Contender, moreBytes: number): number {
+function missesOf({ curve, maxBytes }: MemoryCandidate, moreBytes: number): number {
   return curve === undefined ? 0 : missesPerSecondAt(curve, 1 + moreBytes / maxBytes);
 }
 
-function gainOf(contender: Contender): number {
-  return missesOf(contender, 0) - missesOf(contender, 3 * contender.maxBytes);
+function gainOf(candidate: MemoryCandidate): number {
+  return missesOf(candidate, 0) - missesOf(candidate, 3 * candidate.maxBytes);
 }
 
 function savedBy({ missesPerSecond, missesPerSecondAfter }: MemoryAdvice): number {

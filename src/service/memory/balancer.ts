@@ -3,7 +3,7 @@
 
 import { after, type Instant } from "../../base/time.js";
 import type { MemoryAdvice } from "../../model/statistics/memory-report.js";
-import { adviceFor, type Contender, roundBytes } from "./advice.js";
+import { adviceFor, type MemoryCandidate, roundBytes } from "./advice.js";
 
 /** Curves must have been measured for this long. They restart with every change of size. */
 const defaultSettledMs = 5 * 60_000;
@@ -26,12 +26,12 @@ export class Balancer {
   }
 
   /** The step to take now, with the figures of the whole move. Two checks in a row must agree. */
-  check(contenders: readonly Contender[], now: Instant): MemoryAdvice | undefined {
+  check(candidates: readonly MemoryCandidate[], now: Instant): MemoryAdvice | undefined {
     for (const [direction, { until }] of this.#holds) {
       if (now > until + holdMsMax) this.#holds.delete(direction);
     }
     const settledMs = this.#settledMs;
-    const settled = contenders.filter(({ curve }) => (curve?.observedMs ?? settledMs) >= settledMs);
+    const settled = candidates.filter(({ curve }) => (curve?.observedMs ?? settledMs) >= settledMs);
     const isOpen = (from: string, to: string): boolean =>
       (this.#holds.get(directionOf(from, to))?.until ?? now) <= now;
     const [move] = adviceFor(settled, isOpen);

@@ -6,14 +6,14 @@ import type { ControlState } from "../../control/state/control-state.js";
 import type { NodeDriver } from "../../driver/node.js";
 import { savedPartOf } from "../../model/statistics/memory-report.js";
 import type { AdminService } from "../admin/admin-service.js";
-import type { Contender } from "./advice.js";
+import type { MemoryCandidate } from "./advice.js";
 import { Balancer } from "./balancer.js";
 import type { MemoryReports } from "./memory-reports.js";
 
 export type MemoryBalancerParts = {
   readonly node: NodeDriver;
   readonly admin: Pick<AdminService, "change">;
-  readonly memory: Pick<MemoryReports, "contenders">;
+  readonly memory: Pick<MemoryReports, "candidates">;
   /** The check interval, and the minimum measurement period of the curves. */
   readonly pollMs?: number;
   readonly settledMs?: number;
@@ -43,15 +43,15 @@ export class MemoryBalancer {
     );
     // While shards move, their requests are counted at two nodes or at none.
     if (node.leader !== node.self || balanced.length < 2 || node.state.underWay.size > 0) return;
-    memory.contenders(after(now, responseMs), (contenders, state) => {
-      if (node.leader === node.self) this.#step(contenders, state);
+    memory.candidates(after(now, responseMs), (candidates, state) => {
+      if (node.leader === node.self) this.#step(candidates, state);
     });
   }
 
-  #step(contenders: readonly Contender[], { namespaces }: ControlState): void {
+  #step(candidates: readonly MemoryCandidate[], { namespaces }: ControlState): void {
     const { node, admin } = this.#parts;
     const { clock, logger } = node.options.ports;
-    const balanced = contenders.flatMap((one) => {
+    const balanced = candidates.flatMap((one) => {
       const config = namespaces.get(one.name)?.config;
       if (config?.balance !== "auto") return [];
       return { ...one, keptBytes: Math.max(one.keptBytes, config.balanceMinBytes) };
@@ -62,8 +62,8 @@ export class MemoryBalancer {
     const reason = `balance=auto, expecting ${Math.round(100 * savedPartOf(step))} % fewer loads`;
     const expectVersions = [from, to].map((name) => namespaces.get(name)?.version ?? 0);
     const command = { kind: "move-memory", from, to, bytes, expectVersions, reason } as const;
-    const terms = { requestId: "", basisIndex: 0, deadline: after(clock.now(), responseMs) };
-    admin.change(command, terms, (changed) => {
+    const options = { requestId: "", basisIndex: 0, deadline: after(clock.now(), responseMs) };
+    admin.change(command, options, (changed) => {
       if (changed.ok) this.#balancer.moved(step, clock.now());
       logger.info("moved memory between namespaces (balance=auto)", {
         from,

@@ -27,7 +27,7 @@ import {
 import type { AdminService } from "../admin/admin-service.js";
 import { refusalAsOf, type StateAge } from "../admin/control-reader.js";
 import { queryNodes } from "../admin/query-nodes.js";
-import { adviceFor, type Contender } from "./advice.js";
+import { adviceFor, type MemoryCandidate } from "./advice.js";
 import { contentsOf } from "./contents.js";
 import {
   NodeSurvey,
@@ -97,7 +97,7 @@ export class MemoryReports {
       const name = `${namespace} ${toHex(prefix)}`;
       const recent = this.#work.recent(name);
       const size = recent === undefined ? Math.ceil(sampleSize / state.nodes.size) : 0;
-      this.#askAll(state, { namespace, sampleSize: size }, deadline, (surveys) => {
+      this.#queryAll(state, { namespace, sampleSize: size }, deadline, (surveys) => {
         const measured = measure(state, surveys);
         const end = (contents: Contents | CacheError): void => {
           if (contents instanceof CacheError) respond(contents);
@@ -115,18 +115,18 @@ export class MemoryReports {
   }
 
   /** The namespaces whose sizes may change. There are none unless all nodes respond. */
-  contenders(
+  candidates(
     deadline: Instant,
-    respond: (contenders: readonly Contender[], state: ControlState) => void,
+    respond: (candidates: readonly MemoryCandidate[], state: ControlState) => void,
   ): void {
     this.#admin.read(deadline, (state) => {
-      this.#askAll(state, { namespace: "", sampleSize: 0 }, deadline, (surveys) => {
-        respond(contendersOf(state, surveys, measure(state, surveys)), state);
+      this.#queryAll(state, { namespace: "", sampleSize: 0 }, deadline, (surveys) => {
+        respond(candidatesOf(state, surveys, measure(state, surveys)), state);
       });
     });
   }
 
-  #askAll(
+  #queryAll(
     state: ControlState,
     request: SurveyRequest,
     deadline: Instant,
@@ -207,11 +207,11 @@ function reliable(curve: MissCurve | undefined): MissCurve | undefined {
   return curve !== undefined && curve.sampledReads >= sampledReadsMin ? curve : undefined;
 }
 
-function contendersOf(
+function candidatesOf(
   state: ControlState,
   { silent }: Surveys,
   measured: readonly Measured[],
-): Contender[] {
+): MemoryCandidate[] {
   if (silent.length > 0) return [];
   return measured
     .filter(({ record }) => sizeRefusal(record, state.namespaces) === undefined)
@@ -268,7 +268,7 @@ function reportOf(parts: {
       .sort((a, b) => b.bytes - a.bytes)
       .map((one) => memoryOf(one, one.items === 0 ? undefined : contents.get(one.record.id))),
     advice: adviceFor(
-      contendersOf(state, surveys, measured),
+      candidatesOf(state, surveys, measured),
       (from, to) => isWanted(from) || isWanted(to),
     ),
     nodes: nodes.sort((a, b) => (a.node < b.node ? -1 : 1)),

@@ -22,7 +22,7 @@ type Replica = {
 };
 
 export type FlushesParts = {
-  readonly workers: Pick<OriginWorkers, "ask">;
+  readonly workers: Pick<OriginWorkers, "submit">;
   readonly clock: Clock;
   readonly copies: () => Iterable<Replica>;
   /** The current ones; the same object as long as nothing changes. */
@@ -82,7 +82,7 @@ export class Flushes {
   }
 
   #tick(now: Instant): void {
-    const behind = this.#namespacesBehind();
+    const behind = this.#writeBehindNamespaces();
     // A replica with dirty items is never idle.
     if (behind.size > 0 || !this.#parts.areReplicasIdle()) {
       for (const replica of this.#parts.copies()) {
@@ -96,7 +96,7 @@ export class Flushes {
     }
   }
 
-  #namespacesBehind(): ReadonlySet<NamespaceId> {
+  #writeBehindNamespaces(): ReadonlySet<NamespaceId> {
     const namespaces = this.#parts.namespaces();
     if (this.#seen !== namespaces) {
       this.#seen = namespaces;
@@ -116,13 +116,13 @@ export class Flushes {
   }
 
   #send(namespace: string, lane: Lane, now: Instant): void {
-    const parts = fitting(lane.waiting);
+    const parts = batchesWithinLimit(lane.waiting);
     lane.waiting = lane.waiting.slice(parts.length);
     lane.isBusy = true;
     lane.nextAt = after(now, everyMs);
     const { workers, clock } = this.#parts;
     const scope = { namespace, deadline: after(now, flushMs) };
-    workers.ask({ kind: "flush", parts }, scope, (end) => {
+    workers.submit({ kind: "flush", parts }, scope, (end) => {
       lane.isBusy = false;
       const problem = problemIn(end);
       this.counts[problem === undefined ? "done" : "failed"]++;
@@ -134,7 +134,7 @@ export class Flushes {
 }
 
 /** The first batches that fit into one message. */
-function fitting(waiting: readonly ReadyFlush[]): readonly ReadyFlush[] {
+function batchesWithinLimit(waiting: readonly ReadyFlush[]): readonly ReadyFlush[] {
   let bytes = 0;
   const count = waiting.findIndex(({ rows }) => {
     for (const { key, value } of rows) bytes += key.length + (value?.length ?? 0);

@@ -57,14 +57,14 @@ export type WorkerView = {
 };
 
 /** A task as a worker gets it. */
-export type GivenTask = {
+export type AssignedTask = {
   readonly id: number;
   readonly namespace: string;
   readonly task: OriginTask;
   readonly waitMs: number;
 };
 
-type Asked = {
+type PendingTask = {
   readonly id: number;
   readonly namespace: string;
   readonly task: OriginTask;
@@ -83,8 +83,8 @@ type PendingRequest = {
 
 type Worker<View extends WorkerView> = {
   view: View | undefined;
-  readonly give: (task: GivenTask) => void;
-  readonly tasks: Map<number, Asked>;
+  readonly send: (task: AssignedTask) => void;
+  readonly tasks: Map<number, PendingTask>;
 };
 
 /** A worker's connection. */
@@ -93,7 +93,7 @@ export type WorkerLink<View extends WorkerView> = {
   readonly show: (view: View) => void;
   readonly ended: (id: number, end: TaskEnd) => void;
   /** The connection has ended. */
-  readonly gone: () => void;
+  readonly close: () => void;
 };
 
 /**
@@ -105,7 +105,7 @@ const writableMs = 400;
 export class OriginWorkers<View extends WorkerView = WorkerView> {
   readonly #clock: Clock;
   readonly #workers = new Set<Worker<View>>();
-  #waiting: Asked[] = [];
+  #waiting: PendingTask[] = [];
   #pendingRequests: PendingRequest[] = [];
   #ids = 0;
 
@@ -125,9 +125,9 @@ export class OriginWorkers<View extends WorkerView = WorkerView> {
     return [...this.#workers].flatMap(({ view }) => (view === undefined ? [] : [view]));
   }
 
-  /** Accepts a worker. `give` sends it a task. */
-  join(give: (task: GivenTask) => void): WorkerLink<View> {
-    const worker: Worker<View> = { view: undefined, give, tasks: new Map() };
+  /** Accepts a worker. `send` sends it a task. */
+  join(send: (task: AssignedTask) => void): WorkerLink<View> {
+    const worker: Worker<View> = { view: undefined, send, tasks: new Map() };
     this.#workers.add(worker);
     return {
       show: (view) => {
@@ -140,7 +140,7 @@ export class OriginWorkers<View extends WorkerView = WorkerView> {
         worker.tasks.delete(id);
         requested?.done(end);
       },
-      gone: () => {
+      close: () => {
         if (!this.#workers.delete(worker)) return;
         for (const requested of worker.tasks.values()) {
           // Another worker can repeat anything but a write.
@@ -173,7 +173,7 @@ export class OriginWorkers<View extends WorkerView = WorkerView> {
   }
 
   /** Gives a task to a worker. Calls `done` once, by the deadline at the latest. */
-  ask(
+  submit(
     task: OriginTask,
     { namespace, deadline }: { readonly namespace: string; readonly deadline: Instant },
     done: (end: TaskEnd) => void,
@@ -182,7 +182,7 @@ export class OriginWorkers<View extends WorkerView = WorkerView> {
     this.#assign({ id: ++this.#ids, namespace, task, deadline, workerBy, done });
   }
 
-  #assign(requested: Asked): void {
+  #assign(requested: PendingTask): void {
     const { id, namespace, task, deadline } = requested;
     const worker = this.#workerFor(task.kind, namespace);
     const now = this.#clock.now();
@@ -196,7 +196,7 @@ export class OriginWorkers<View extends WorkerView = WorkerView> {
       requested.done(refused(new CacheError("OVERLOADED", text)));
     } else {
       worker.tasks.set(id, requested);
-      worker.give({ id, namespace, task, waitMs: Math.max(1, Math.floor(deadline - now)) });
+      worker.send({ id, namespace, task, waitMs: Math.max(1, Math.floor(deadline - now)) });
     }
   }
 
@@ -205,7 +205,8 @@ export class OriginWorkers<View extends WorkerView = WorkerView> {
     if (kind === "relay") return this.#importerOf(namespace);
     let best: Worker<View> | undefined;
     for (const worker of this.#workers) {
-      if (worker.view === undefined || !ableFor(kind, worker.view).includes(namespace)) continue;
+      if (worker.view === undefined || !namespacesFor(kind, worker.view).includes(namespace))
+        continue;
       if (best === undefined || worker.tasks.size < best.tasks.size) best = worker;
     }
     return best;
@@ -249,7 +250,7 @@ function noWorker(kind: OriginTask["kind"], namespace: string): CacheError {
   return new CacheError("ORIGIN_FAILED", text);
 }
 
-function ableFor(kind: OriginTask["kind"], view: WorkerView): readonly string[] {
+function namespacesFor(kind: OriginTask["kind"], view: WorkerView): readonly string[] {
   if (kind === "write") return view.writesFor;
   return kind === "flush" ? view.flushesFor : view.loadsFor;
 }

@@ -14,7 +14,7 @@ import type { OriginItem, OriginWorkers } from "./origin-workers.js";
 
 export type OriginParts = {
   readonly cache: Pick<CacheService, "execute">;
-  readonly workers: Pick<OriginWorkers, "ask" | "whenWritable">;
+  readonly workers: Pick<OriginWorkers, "submit" | "whenWritable">;
   readonly clock: Clock;
 };
 
@@ -64,7 +64,7 @@ export class ReadThrough {
     const { workers } = this.#parts;
     const { namespace, key } = request;
     const scope = { namespace, deadline: options.deadline };
-    workers.ask({ kind: "load", key }, scope, (end) => {
+    workers.submit({ kind: "load", key }, scope, (end) => {
       if (end.kind === "failed") {
         this.#fill(request, lease, end.isUnused ? "unused" : "failed", () => undefined);
         respond({ ok: false, error: end.error });

@@ -37,7 +37,7 @@ export function settleRefused(
     return;
   }
   const items: RefusedItems[number][] = [];
-  const ask = (
+  const query = (
     target: Pick<RefusedRequest, "key" | "slot">,
     next: (reply: RefusedReply) => void,
   ): void => {
@@ -50,15 +50,15 @@ export function settleRefused(
       } else done(new CacheError("INTERNAL", "unexpected response from a shard"));
     });
   };
-  const askKey = (at: number): void => {
+  const queryKey = (at: number): void => {
     const key = keys[at];
     if (key === undefined) done(items);
-    else ask({ key, slot: slotOf(key) }, () => askKey(at + 1));
+    else query({ key, slot: slotOf(key) }, () => queryKey(at + 1));
   };
-  const askShard = (from: number): void => {
+  const queryShard = (from: number): void => {
     if (from >= slotCount) done(items);
-    else ask({ key: undefined, slot: slot(from) }, ({ slots }) => askShard(slots.hi + 1));
+    else query({ key: undefined, slot: slot(from) }, ({ slots }) => queryShard(slots.hi + 1));
   };
-  if (keys.length > 0) askKey(0);
-  else askShard(0);
+  if (keys.length > 0) queryKey(0);
+  else queryShard(0);
 }

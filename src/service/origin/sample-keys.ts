@@ -9,7 +9,7 @@ import { walkEnd } from "../../model/shard-store.js";
 import type { CacheService } from "../cache-service.js";
 
 /** Scans of shards that run at the same time. */
-const scansAtOnce = 16;
+const scanConcurrency = 16;
 /** Items to examine for each key that is wanted: some have expired. */
 const visitsPerKey = 2;
 
@@ -52,8 +52,8 @@ export function sampleKeys(
     mayWrap: boolean,
   ): void => {
     const query = { prefix: emptyBytes, pattern: emptyBytes, headBytes: 0 };
-    const looks = left * visitsPerKey;
-    const request = { kind: "scan", namespace, slot, cursor, looks, ...query } as const;
+    const visits = left * visitsPerKey;
+    const request = { kind: "scan", namespace, slot, cursor, looks: visits, ...query } as const;
     cache.execute(request, { deadline, mayForward: true, epoch: 0 }, (executed) => {
       const reply = executed.ok && executed.reply.kind === "scan" ? executed.reply : undefined;
       if (!executed.ok) failure ??= executed.error;
@@ -68,5 +68,5 @@ export function sampleKeys(
       next();
     });
   };
-  for (let begun = 0; begun < scansAtOnce; begun++) next();
+  for (let started = 0; started < scanConcurrency; started++) next();
 }

@@ -43,7 +43,7 @@ export class WriteBehind {
       this.#parts.cache.execute(request, options, respond);
       return;
     }
-    const behind = behindOf(request);
+    const behind = writeBehindRequest(request);
     if (behind instanceof CacheError) respond({ ok: false, error: behind });
     else this.#attempt({ request: behind, options, respond }, true);
   }
@@ -65,11 +65,11 @@ export class WriteBehind {
         respond({ ok: false, error: unread(request.namespace) });
         return;
       }
-      const again = { request, options: { ...options, epoch: 0 }, respond };
-      this.#reads.read(readOf(request), again.options, (read) => {
+      const retry = { request, options: { ...options, epoch: 0 }, respond };
+      this.#reads.read(readOf(request), retry.options, (read) => {
         if (!read.ok) respond(read);
-        else if (isFirst) this.#attempt(again, false);
-        else if (this.#waiting.length < limits.originTasksMax) this.#waiting.push(again);
+        else if (isFirst) this.#attempt(retry, false);
+        else if (this.#waiting.length < limits.originTasksMax) this.#waiting.push(retry);
         else respond({ ok: false, error: unread(request.namespace) });
       });
     });
@@ -84,7 +84,7 @@ function readOf({ namespace, key }: BehindRequest): GetRequest {
 }
 
 /** Builds the request for the key's primary, or an error if the namespace rejects the write. */
-function behindOf(request: WriteRequest): BehindRequest | CacheError {
+function writeBehindRequest(request: WriteRequest): BehindRequest | CacheError {
   const { namespace, key } = request;
   if (request.kind === "delete") {
     const nothing = { ttl: "default", writeConcern: undefined, identity: undefined } as const;

@@ -47,61 +47,62 @@ export class WriteThrough {
 
   #begin(write: Write): void {
     const { options, respond } = write;
-    this.#invalidate(write, options.epoch, (killed) => {
-      if (killed instanceof CacheError) respond({ ok: false, error: untouched(killed) });
-      else this.#mark(write, killed);
+    this.#invalidate(write, options.epoch, (invalidated) => {
+      if (invalidated instanceof CacheError)
+        respond({ ok: false, error: notWrittenError(invalidated) });
+      else this.#mark(write, invalidated);
     });
   }
 
   /** Records on all replicas that the write has started, so that a retry cannot write twice. */
-  #mark(write: Write, killed: DeleteReply): void {
+  #mark(write: Write, invalidated: DeleteReply): void {
     const { request, options, respond } = write;
     const identity = request.kind === "set" ? request.identity : undefined;
     if (identity === undefined) {
-      this.#takeLease(write, killed);
+      this.#takeLease(write, invalidated);
       return;
     }
     const { namespace, key } = request;
     const mark = { kind: "touch", namespace, key, ttl: "default", identity } as const;
     const insync = { ...mark, writeConcern: "insync" } as const;
     this.#parts.cache.execute(insync, { ...options, epoch: 0 }, (marked) => {
-      if (!marked.ok) respond({ ok: false, error: untouched(marked.error) });
+      if (!marked.ok) respond({ ok: false, error: notWrittenError(marked.error) });
       // A response from before the item was killed is that of an earlier attempt ⚑.
       // ⚑ write-once
-      else if (marked.reply.fence.sequence < killed.fence.sequence) {
+      else if (marked.reply.fence.sequence < invalidated.fence.sequence) {
         const text = "an earlier attempt of this write may have reached the origin";
         respond({ ok: false, error: new CacheError("INDETERMINATE", text) });
-      } else this.#takeLease(write, killed);
+      } else this.#takeLease(write, invalidated);
     });
   }
 
-  #takeLease(write: Write, killed: DeleteReply): void {
+  #takeLease(write: Write, invalidated: DeleteReply): void {
     const { options, request } = write;
     const { cache, clock } = this.#parts;
     const leaseMs = options.deadline - clock.now();
     const query = { ...leaseRequest(request, leaseMs), waitMs: 0 };
     cache.execute(query, { ...options, epoch: 0 }, (requested) => {
       // Without the lease, the item is invalidated again after the write.
-      this.#writeOrigin(write, killed, requested.ok ? leaseIn(requested.reply) : undefined);
+      this.#writeOrigin(write, invalidated, requested.ok ? leaseIn(requested.reply) : undefined);
     });
   }
 
-  #writeOrigin(write: Write, killed: DeleteReply, lease: number | undefined): void {
+  #writeOrigin(write: Write, invalidated: DeleteReply, lease: number | undefined): void {
     const { request, options, respond } = write;
     const { namespace, key } = request;
     const value = request.kind === "set" ? request.value : undefined;
     const scope = { namespace, deadline: options.deadline };
-    this.#parts.workers.ask({ kind: "write", key, value }, scope, (end) => {
+    this.#parts.workers.submit({ kind: "write", key, value }, scope, (end) => {
       if (end.kind === "failed") {
         // If the write happened anyway, change data capture invalidates the item.
         if (lease !== undefined) this.#execute(fillRequest(request, lease, "unused"));
         respond({ ok: false, error: end.error });
       } else if (lease === undefined) this.#invalidateAgain(write);
-      else this.#fill(write, killed, lease, end);
+      else this.#fill(write, invalidated, lease, end);
     });
   }
 
-  #fill(write: Write, killed: DeleteReply, lease: number, end: TaskEnd): void {
+  #fill(write: Write, invalidated: DeleteReply, lease: number, end: TaskEnd): void {
     const { request, respond } = write;
     const fields = request.kind === "set" ? request : {};
     const item = end.kind === "item" && end.ttlMs !== 0 ? end : undefined;
@@ -120,7 +121,7 @@ export class WriteThrough {
         ok: true,
         reply:
           request.kind === "delete"
-            ? { ...killed, fence, achieved }
+            ? { ...invalidated, fence, achieved }
             : { kind: "set", status: "STORED", version, achieved, fence },
       });
     });
@@ -131,13 +132,13 @@ export class WriteThrough {
    */
   #invalidateAgain(write: Write): void {
     const { request, respond } = write;
-    this.#invalidate(write, 0, (killed) => {
-      if (killed instanceof CacheError) {
-        const text = `the origin was updated, but the invalidation failed: ${killed.message}`;
+    this.#invalidate(write, 0, (invalidated) => {
+      if (invalidated instanceof CacheError) {
+        const text = `the origin was updated, but the invalidation failed: ${invalidated.message}`;
         respond({ ok: false, error: new CacheError("INDETERMINATE", text) });
-      } else if (request.kind === "delete") respond({ ok: true, reply: killed });
+      } else if (request.kind === "delete") respond({ ok: true, reply: invalidated });
       else {
-        const { fence, achieved } = killed;
+        const { fence, achieved } = invalidated;
         const version = fence.sequence;
         respond({ ok: true, reply: { kind: "set", status: "STORED", version, achieved, fence } });
       }
@@ -147,15 +148,17 @@ export class WriteThrough {
   #invalidate(
     { request, options }: Write,
     epoch: number,
-    done: (killed: DeleteReply | CacheError) => void,
+    done: (invalidated: DeleteReply | CacheError) => void,
   ): void {
     const { namespace, key } = request;
     const kill = { kind: "delete", namespace, key } as const;
-    this.#parts.cache.execute(kill, { ...options, epoch }, (killed) => {
-      if (!killed.ok) done(killed.error);
-      else if (killed.reply.kind === "delete") done(killed.reply);
+    this.#parts.cache.execute(kill, { ...options, epoch }, (invalidated) => {
+      if (!invalidated.ok) done(invalidated.error);
+      else if (invalidated.reply.kind === "delete") done(invalidated.reply);
       else
-        done(new CacheError("INTERNAL", `unexpected response to a delete: ${killed.reply.kind}`));
+        done(
+          new CacheError("INTERNAL", `unexpected response to a delete: ${invalidated.reply.kind}`),
+        );
     });
   }
 
@@ -174,7 +177,7 @@ export class WriteThrough {
 }
 
 /** The error for a caller whose write never reached the origin. */
-function untouched(error: CacheError): CacheError {
+function notWrittenError(error: CacheError): CacheError {
   if (error.outcome === "refused") return error;
   return new CacheError("NO_PRIMARY", `nothing was written: ${error.message}`);
 }

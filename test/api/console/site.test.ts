@@ -1,6 +1,6 @@
 // Which host names a node accepts for its pages and commands, and which may belong to another site.
 import { expect, it } from "vitest";
-import { strangerOf } from "../../../src/api/console/site.js";
+import { crossSiteProblem } from "../../../src/api/console/site.js";
 
 const nodes = [{ address: "cache-1.example:7401", httpAddress: "0.0.0.0:7501" }];
 
@@ -16,7 +16,7 @@ it.each([
 ])("%s: on loopback %s, on a network %s", (host, here, nearby) => {
   const isAccepted = (isLocal: boolean) => {
     const visit = { headers: { host }, isSecure: false, isLocal, nodes };
-    return strangerOf(visit, false) === undefined;
+    return crossSiteProblem(visit, false) === undefined;
   };
   expect([isAccepted(true), isAccepted(false)]).toEqual([here, nearby]);
 });

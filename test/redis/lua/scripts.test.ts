@@ -5,7 +5,7 @@ import { digestOf } from "../../../src/api/resp/script-store.js";
 import { fromUtf8 } from "../../../src/base/bytes.js";
 import { ScriptBudget } from "../../../src/redis/lua/budget.js";
 import { checkScript, runScript } from "../../../src/redis/lua/run-script.js";
-import { someOf } from "../../../src/redis/types/random-elements.js";
+import { sample } from "../../../src/redis/types/random-elements.js";
 import { SmallMembers } from "../../../src/redis/types/small-collections.js";
 import { Work } from "../../../src/redis/types/work.js";
 import { stillWorld } from "../step-world.js";
@@ -127,13 +127,13 @@ it("samples distinct members uniformly", () => {
   const { random } = stillWorld();
   const times = new Map(names.map((name) => [name, 0]));
   for (let round = 0; round < 10_000; round++) {
-    const chosen = someOf(new SmallMembers(names), 3, { work: new Work(1000), random });
+    const chosen = sample(new SmallMembers(names), 3, { work: new Work(1000), random });
     expect(new Set(chosen).size).toBe(3);
     for (const name of chosen) times.set(name, (times.get(name) ?? 0) + 1);
   }
   // Ten standard deviations.
   for (const count of times.values()) expect(Math.abs(count - 3000)).toBeLessThan(460);
-  expect(someOf(new SmallMembers(names), 20, { work: new Work(1000), random }).sort()).toEqual(
+  expect(sample(new SmallMembers(names), 20, { work: new Work(1000), random }).sort()).toEqual(
     names,
   );
 });

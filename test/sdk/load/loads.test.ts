@@ -68,7 +68,7 @@ describe("without the cache", () => {
     expect(fallback.isOpen).toBe(true);
     const probes = [999, 1000, 1001, 2000].map((at) => fallback.mayProbe(at));
     expect(probes).toEqual([false, true, false, true]);
-    fallback.worked();
+    fallback.recordSuccess();
     expect(fallback.isOpen).toBe(false);
     // A caller that had to wait for long need not wait again.
     fallback.failed(0, 5000);

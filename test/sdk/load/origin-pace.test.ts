@@ -6,13 +6,13 @@ import { OriginRateLimiter } from "../../../src/sdk/load/origin-pace.js";
 it("sums the nodes' reports and expires old ones", () => {
   const pace = new OriginRateLimiter(() => 0.5);
   expect([pace.perSecond, pace.take(0, 0)]).toEqual([undefined, 0]);
-  pace.learn("n1", 2, 0);
-  pace.learn("n2", 3, 10_000);
-  pace.learn("n1", 4, 10_000);
+  pace.setRate("n1", 2, 0);
+  pace.setRate("n2", 3, 10_000);
+  pace.setRate("n1", 4, 10_000);
   expect(pace.perSecond).toBe(7);
-  pace.learn("n2", 1, 80_000);
+  pace.setRate("n2", 1, 80_000);
   expect(pace.perSecond).toBe(1);
-  pace.learn("n2", 0, 80_000);
+  pace.setRate("n2", 0, 80_000);
   expect(pace.perSecond).toBeUndefined();
 });
 
@@ -21,7 +21,7 @@ it("spreads the loads of many clients over time, from the first moment on", () =
   const loads: number[] = [];
   for (let client = 0; client < 1000; client++) {
     const pace = new OriginRateLimiter(() => random.float());
-    pace.learn("n1", 0.3, 0);
+    pace.setRate("n1", 0.3, 0);
     for (let at = pace.take(0, 10_000); at !== undefined; at = pace.take(0, 10_000)) loads.push(at);
   }
   for (let second = 0; second < 10; second++) {
@@ -33,7 +33,7 @@ it("spreads the loads of many clients over time, from the first moment on", () =
 
 it("refuses a load that would start too late, and leaves its slot to others", () => {
   const pace = new OriginRateLimiter(() => 0.5);
-  pace.learn("n1", 1, 0);
+  pace.setRate("n1", 1, 0);
   expect([pace.take(0, 600), pace.take(0, 600), pace.take(0, 2000)]).toEqual([
     500,
     undefined,

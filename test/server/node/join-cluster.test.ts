@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { openLogStore } from "../../../src/platform/level-log-store.js";
 import { type NodeConfig, readNodeConfig } from "../../../src/server/config/node-config.js";
-import { joined } from "../../../src/server/node/join-cluster.js";
+import { withClusterVoters } from "../../../src/server/node/join-cluster.js";
 import { startNode } from "../../../src/server/node/start-node.js";
 import { eventually } from "../../eventually.js";
 import { freePort } from "../../support/port-block.js";
@@ -37,7 +37,7 @@ async function configOf(id: string, address: string): Promise<NodeConfig> {
 
 describe("--join", () => {
   it("brings a node into the cluster, which gets replicas of the shards", async () => {
-    const config = await joined(await configOf("n2", first.address));
+    const config = await withClusterVoters(await configOf("n2", first.address));
     expect(config.voters).toMatchObject([{ id: "n1", address: first.address }]);
     const second = await startNode(config, (reason) => expect.unreachable(reason));
     const completeReplicas = () =>
@@ -48,10 +48,10 @@ describe("--join", () => {
   });
 
   it("rejects a live node's id, and restarts without the join address", async () => {
-    await expect(joined(await configOf("n1", first.address))).rejects.toThrow(
+    await expect(withClusterVoters(await configOf("n1", first.address))).rejects.toThrow(
       /n1 is in use at 127/,
     );
-    const again = await joined(await configOf("n2", "127.0.0.1:1"));
+    const again = await withClusterVoters(await configOf("n2", "127.0.0.1:1"));
     expect(again.voters).toMatchObject([{ id: "n1", address: first.address }]);
   });
 
@@ -64,13 +64,13 @@ describe("--join", () => {
       output.push(line);
       timeoutMs.silent = 0;
     };
-    await expect(joined(config, print, timeoutMs)).rejects.toThrow(
+    await expect(withClusterVoters(config, print, timeoutMs)).rejects.toThrow(
       /^cannot join a cluster at --join 127.0.0.1:\d+: .*ECONNREFUSED/,
     );
     expect(output).toEqual([expect.stringMatching(/^n3 is waiting to join: 127.0.0.1:\d+: /)]);
     const running = await openLogStore(config.data);
     const joinConfig = { ...config, join: first.address };
-    await expect(joined(joinConfig)).rejects.toThrow(/is in use by another process/);
+    await expect(withClusterVoters(joinConfig)).rejects.toThrow(/is in use by another process/);
     expect(existsSync(join(config.data, "cluster.json"))).toBe(false);
     await running.close();
   });

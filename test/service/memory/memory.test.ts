@@ -6,7 +6,7 @@ import { CacheError } from "../../../src/model/cache-error.js";
 import type { MemoryAdvice } from "../../../src/model/statistics/memory-report.js";
 import { curveScales } from "../../../src/model/statistics/miss-curve.js";
 import type { Clock } from "../../../src/ports/clock.js";
-import { adviceFor, type Contender } from "../../../src/service/memory/advice.js";
+import { adviceFor, type MemoryCandidate } from "../../../src/service/memory/advice.js";
 import { Balancer } from "../../../src/service/memory/balancer.js";
 import { NamePatterns } from "../../../src/service/memory/name-patterns.js";
 import { PacedWork } from "../../../src/service/memory/paced-work.js";
@@ -41,7 +41,12 @@ it("does not treat a segment of one large item's key as frequent", () => {
 });
 
 /** A full namespace whose working set is read uniformly, 1000 times a second. */
-function contender(name: string, sizeMib: number, readMib: number, observedMs = 1e6): Contender {
+function contender(
+  name: string,
+  sizeMib: number,
+  readMib: number,
+  observedMs = 1e6,
+): MemoryCandidate {
   const missesPerSecond = curveScales.map((scale) => {
     return 10 + 990 * Math.max(0, 1 - (scale * sizeMib) / readMib);
   });

@@ -21,7 +21,7 @@ import type { Resharding } from "../../../service/admin/resharding.js";
 import type { ShardExports } from "../../../service/admin/shard-exports.js";
 import type { MemoryReports } from "../../../service/memory/memory-reports.js";
 import type { ItemInspector } from "../../resp/item-inspector.js";
-import { notYet, refusal } from "../request-fields.js";
+import { refusal, throwUnimplemented } from "../request-fields.js";
 import { nodeStateOf } from "../topology-messages.js";
 import { type CallContext, unary } from "../unary.js";
 import { type ChangeFields, changeHandler, respondWith } from "./admin-change.js";
@@ -196,7 +196,7 @@ function changeHandlers(context: CallContext, backend: AdminBackend): UntypedSer
       });
     }),
     failoverShard: change<cache.v1.FailoverShardRequest>((request, options, respond) => {
-      if (request.force) notYet("force");
+      if (request.force) throwUnimplemented("force");
       const reason = request.reason === "" ? "operator" : request.reason;
       admin.failoverShard({ shard: request.shard, to: request.to, reason }, options, respond);
     }),

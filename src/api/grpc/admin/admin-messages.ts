@@ -112,7 +112,7 @@ function nodeStatus(
   const { id, address, httpAddress, region, zone, incarnation, memoryBytes } = node;
   const report = reports.get(id);
   const member: Member = { node: id, incarnation };
-  const led = state.shards.filter((shard) => sameMember(shard.primary, member));
+  const primaries = state.shards.filter((shard) => sameMember(shard.primary, member));
   return {
     id,
     address,
@@ -123,10 +123,11 @@ function nodeStatus(
     state: nodeStateNumber(node.state),
     incarnation,
     raftRole: report === undefined ? RaftRole.UNKNOWN : raftRoles[report.role],
-    primaries: led.length,
+    primaries: primaries.length,
     backups: state.shards.filter((shard) => hasMember(shard.backups, member)).length,
     memoryBytes,
-    serving: report === undefined ? null : led.filter((shard) => serving.has(shard.id)).length,
+    serving:
+      report === undefined ? null : primaries.filter((shard) => serving.has(shard.id)).length,
   };
 }
 

@@ -30,10 +30,10 @@ export function memoryHandlers(
           reply.ok({ ...response, asOf: asOfMessage(response.asOf, self) } as unknown as Response);
       });
     }),
-    moveMemory: changeHandler<cache.v1.MoveMemoryRequest>(context, (request, terms, respond) => {
+    moveMemory: changeHandler<cache.v1.MoveMemoryRequest>(context, (request, options, respond) => {
       const { from, to, bytes, dryRun } = request;
       const move = { from, to, bytes, expectVersions: [], reason: "" };
-      admin.change({ kind: "move-memory", ...move }, { ...terms, dryRun }, respond);
+      admin.change({ kind: "move-memory", ...move }, { ...options, dryRun }, respond);
     }),
   };
 }

@@ -32,9 +32,12 @@ export function policyHandlers(
         });
       },
     ),
-    applyPolicy: changeHandler<cache.v1.ApplyPolicyRequest>(context, (request, terms, respond) => {
-      policies.apply(requestOf(request, terms.by), terms, respond);
-    }),
+    applyPolicy: changeHandler<cache.v1.ApplyPolicyRequest>(
+      context,
+      (request, options, respond) => {
+        policies.apply(requestOf(request, options.by), options, respond);
+      },
+    ),
   };
 }
 

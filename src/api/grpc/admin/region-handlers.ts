@@ -45,23 +45,23 @@ function regionMessages(
     (a, b) => Number(b === settings.home) - Number(a === settings.home) || (a < b ? -1 : 1),
   );
   return names.map((name) => {
-    const here = present.filter(({ region }) => region === name);
-    const ids = here.map(({ id }) => id).sort();
-    const isHere = (member: Member | undefined): boolean =>
+    const inRegion = present.filter(({ region }) => region === name);
+    const ids = inRegion.map(({ id }) => id).sort();
+    const isInRegion = (member: Member | undefined): boolean =>
       member !== undefined && ids.includes(member.node);
     // A replica on an unresponsive node does not count for its region.
-    const isThere = (member: Member): boolean => isHere(member) && reports.has(member.node);
+    const isAvailable = (member: Member): boolean => isInRegion(member) && reports.has(member.node);
     return {
       name,
       nodes: ids,
       answering: ids.filter((id) => reports.has(id)),
       voters: ids.filter((id) => voters.has(id)),
-      memoryBytes: here
+      memoryBytes: inRegion
         .filter((node) => node.state === "ACTIVE")
         .reduce((sum, { memoryBytes }) => sum + memoryBytes, 0),
-      primaries: shards.filter(({ primary }) => isHere(primary)).length,
-      copies: shards.filter(({ inSync }) => inSync.some(isThere)).length,
-      followers: shards.filter((shard) => followersOf(shard).some(isThere)).length,
+      primaries: shards.filter(({ primary }) => isInRegion(primary)).length,
+      copies: shards.filter(({ inSync }) => inSync.some(isAvailable)).length,
+      followers: shards.filter((shard) => followersOf(shard).some(isAvailable)).length,
     };
   });
 }

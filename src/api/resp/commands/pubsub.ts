@@ -45,7 +45,7 @@ const leave =
   };
 
 /** Subscriptions are confirmed even if replies are turned off. */
-function pushing(pushes: Pushes): Pick<ClientCommand, "serve" | "pushes" | "isForSubscribers"> {
+function pushCommand(pushes: Pushes): Pick<ClientCommand, "serve" | "pushes" | "isForSubscribers"> {
   return {
     isForSubscribers: true,
     pushes,
@@ -59,8 +59,8 @@ function pushing(pushes: Pushes): Pick<ClientCommand, "serve" | "pushes" | "isFo
 /**
  * Nodes generate keyspace events only for known subscribers, so the confirmation waits for that.
  */
-function subscribing(kind: ChannelKind): ReturnType<typeof pushing> {
-  const row = pushing(follow(kind));
+function subscribeCommand(kind: ChannelKind): ReturnType<typeof pushCommand> {
+  const row = pushCommand(follow(kind));
   const serveLater = async (client: Client, args: Args): Promise<Reply> => {
     // Let the empty reply take its place in the output first, so that later pushes queue behind it.
     await Promise.resolve();
@@ -90,7 +90,7 @@ async function pubsub(client: Client, args: Args): Promise<Reply> {
   const { pubsub: hub } = client.services;
   const requested = [kind, names, viewerOf(client)] as const;
   const rows =
-    client.kind === "cluster" ? hub.rows(...requested) : await hub.rowsEverywhere(...requested);
+    client.kind === "cluster" ? hub.rows(...requested) : await hub.clusterRows(...requested);
   if (name === "NUMPAT") return rows.length;
   if (isCount) return rows.flatMap((row): Reply[] => [row.name, row.count]);
   const [, , pattern] = args;
@@ -104,12 +104,12 @@ const sends = { writes: true, isOvertaken: true } as const;
 const parts = { channels: -2, shardchannels: -2, numsub: -2, shardnumsub: -2, numpat: 2 };
 
 export const pubsubCommands = clientCommands("pubsub", {
-  subscribe: [-2, "Subscribes to channels.", subscribing("channel")],
-  unsubscribe: [-1, "Unsubscribes from channels.", pushing(leave("channel"))],
-  psubscribe: [-2, "Subscribes to channel patterns.", subscribing("pattern")],
-  punsubscribe: [-1, "Unsubscribes from channel patterns.", pushing(leave("pattern"))],
-  ssubscribe: [-2, "Subscribes to shard channels.", pushing(follow("shard"))],
-  sunsubscribe: [-1, "Unsubscribes from shard channels.", pushing(leave("shard"))],
+  subscribe: [-2, "Subscribes to channels.", subscribeCommand("channel")],
+  unsubscribe: [-1, "Unsubscribes from channels.", pushCommand(leave("channel"))],
+  psubscribe: [-2, "Subscribes to channel patterns.", subscribeCommand("pattern")],
+  punsubscribe: [-1, "Unsubscribes from channel patterns.", pushCommand(leave("pattern"))],
+  ssubscribe: [-2, "Subscribes to shard channels.", pushCommand(follow("shard"))],
+  sunsubscribe: [-1, "Unsubscribes from shard channels.", pushCommand(leave("shard"))],
   publish: [
     3,
     "Publishes a message to subscribers on all nodes.",

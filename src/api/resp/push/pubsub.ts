@@ -93,11 +93,11 @@ export class PubSub {
 
   /** Sends messages to all nodes. Resolves with the number of subscribers that got them. */
   async publish(messages: readonly Published[]): Promise<number> {
-    const [here, there] = await Promise.all([
+    const [local, remote] = await Promise.all([
       this.deliver(messages),
       this.#peers.publish(messages),
     ]);
-    return here + there;
+    return local + remote;
   }
 
   /** Publishes without waiting. Undelivered messages are not retried. */
@@ -187,7 +187,7 @@ export class PubSub {
   }
 
   /** Collects the subscription rows of all nodes. */
-  rowsEverywhere(
+  clusterRows(
     kind: ChannelKind,
     names: readonly Uint8Array[],
     viewer: Viewer | undefined,

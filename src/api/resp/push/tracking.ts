@@ -402,13 +402,13 @@ function notifyTracker(tracker: Tracker, all: readonly ChangedKey[]): void {
   }
   const byRecord = new Map<number, ChangedKey[]>();
   for (const one of changed) {
-    const together = byRecord.get(one.record.sequence);
-    if (together === undefined) byRecord.set(one.record.sequence, [one]);
-    else together.push(one);
+    const group = byRecord.get(one.record.sequence);
+    if (group === undefined) byRecord.set(one.record.sequence, [one]);
+    else group.push(one);
   }
-  for (const together of byRecord.values()) {
-    const record = together[0]?.record;
-    if (record !== undefined) tracker.own.onRecord(record, () => notifyPrefixes(tracker, together));
+  for (const group of byRecord.values()) {
+    const record = group[0]?.record;
+    if (record !== undefined) tracker.own.onRecord(record, () => notifyPrefixes(tracker, group));
   }
 }
 

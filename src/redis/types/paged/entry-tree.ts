@@ -23,7 +23,7 @@ export type Entry = {
 };
 
 /** A position in a tree. It is valid until the tree changes. */
-export type Spot = {
+export type TreePosition = {
   /** The number of preceding entries. */
   readonly index: number;
   /** Whether `seek` found its key, or `seekPlace` an entry. */
@@ -31,7 +31,7 @@ export type Spot = {
 };
 
 /** Entries in order. Finding and changing one takes some microseconds, however many there are. */
-export interface EntryTree<S extends Spot = Spot> {
+export interface EntryTree<S extends TreePosition = TreePosition> {
   readonly size: number;
   /** The entry with this key, or the index where it belongs. */
   seek(key: Uint8Array): S;
@@ -40,11 +40,11 @@ export interface EntryTree<S extends Spot = Spot> {
   /** The index after the last entry. */
   end(): S;
   /** The entry that was found. */
-  at(spot: S): Entry;
+  at(position: S): Entry;
   /** Adds an entry before this index. The caller keeps the order of the keys. */
-  insert(spot: S, key: Uint8Array, value: Uint8Array): void;
+  insert(position: S, key: Uint8Array, value: Uint8Array): void;
   /** Replaces the value of a found entry. */
-  replace(spot: S, value: Uint8Array): void;
+  replace(position: S, value: Uint8Array): void;
   /** Removes this many entries starting at an index. */
   remove(index: number, count: number): void;
   /** Up to `count` entries starting at an index, in this order, or backwards from it. */

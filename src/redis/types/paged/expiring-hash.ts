@@ -57,27 +57,27 @@ export class ExpiringHash extends PagedHash {
   }
 
   deadlineOf(field: string): Deadline | undefined {
-    const spot = this.#byField.seek(bytesOf(field));
-    if (!spot.isFound) return undefined;
-    const { value } = this.#byField.at(spot);
+    const position = this.#byField.seek(bytesOf(field));
+    if (!position.isFound) return undefined;
+    const { value } = this.#byField.at(position);
     return { at: scoreIn(value), wall: scoreIn(value, false, scoreOrderBytes) };
   }
 
   /** Sets an existing field's deadline, or removes it if undefined. */
   setDeadline(field: string, deadline: Deadline | undefined): void {
     const key = bytesOf(field);
-    const spot = this.#byField.seek(key);
-    if (spot.isFound) {
-      const before = scoreOrder(scoreIn(this.#byField.at(spot).value), field);
+    const position = this.#byField.seek(key);
+    if (position.isFound) {
+      const before = scoreOrder(scoreIn(this.#byField.at(position).value), field);
       this.#byDeadline.removeFrom(this.#byDeadline.seek(before), 1);
     }
     if (deadline === undefined) {
-      if (spot.isFound) this.#byField.removeFrom(spot, 1);
+      if (position.isFound) this.#byField.removeFrom(position, 1);
       return;
     }
     const value = Buffer.concat([bytesOfScore(deadline.at), bytesOfScore(deadline.wall)]);
-    if (spot.isFound) this.#byField.replace(spot, value);
-    else this.#byField.insert(spot, key, value);
+    if (position.isFound) this.#byField.replace(position, value);
+    else this.#byField.insert(position, key, value);
     const order = scoreOrder(deadline.at, field);
     this.#byDeadline.insert(this.#byDeadline.seek(order), order, emptyBytes);
     this.#deadlinesAdded++;

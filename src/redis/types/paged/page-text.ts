@@ -122,9 +122,9 @@ export const found = { before: 0 };
  * it records the offsets of a block of entries, compares the key after it, and bisects the last
  * block.
  */
-const stretch = 32;
-const offsets = new Int32Array(stretch + 1);
-const counts = new Uint32Array(stretch);
+const blockEntries = 32;
+const offsets = new Int32Array(blockEntries + 1);
+const counts = new Uint32Array(blockEntries);
 
 /** The offset of the last row whose key is not above `key`. */
 export function findRow(bytes: Uint8Array, key: Uint8Array): number {
@@ -133,7 +133,7 @@ export function findRow(bytes: Uint8Array, key: Uint8Array): number {
   let before = 0;
   let high: number;
   do {
-    for (high = 0; high < stretch && next < end; high++, next = rowEnd(bytes, next) | 0) {
+    for (high = 0; high < blockEntries && next < end; high++, next = rowEnd(bytes, next) | 0) {
       offsets[high] = next;
       counts[high] = before;
       before = (before + u32At(bytes, next + 4)) | 0;
@@ -153,11 +153,11 @@ export function findRow(bytes: Uint8Array, key: Uint8Array): number {
 export function findEntry(bytes: Uint8Array, key: Uint8Array): number {
   const end = bytes.length | 0;
   let next = 0;
-  let before = -stretch;
+  let before = -blockEntries;
   let high: number;
   do {
-    before += stretch;
-    for (high = 0; high < stretch && next < end; high++, next = entryEnd(bytes, next) | 0) {
+    before += blockEntries;
+    for (high = 0; high < blockEntries && next < end; high++, next = entryEnd(bytes, next) | 0) {
       offsets[high] = next;
     }
   } while (next < end && compareEntry(bytes, next, key) < 0);

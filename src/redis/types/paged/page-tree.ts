@@ -5,7 +5,7 @@ import { pooledCopy } from "../../../base/byte-pool.js";
 import { concatBytes, emptyBytes } from "../../../base/bytes.js";
 import { CacheError } from "../../../model/cache-error.js";
 import type { StepPages } from "../../../model/step.js";
-import type { Entry, EntryTree, Spot } from "./entry-tree.js";
+import type { Entry, EntryTree, TreePosition } from "./entry-tree.js";
 import {
   compareEntry,
   entryBytes,
@@ -67,14 +67,14 @@ type Position = {
 type Parent = Position & { readonly entries: number };
 
 /** With the path from the leaf to the root. */
-export type PathSpot = Spot & Position;
+export type LeafPosition = TreePosition & Position;
 
 /** Decodes an entry from its page. The key ends where the value begins. */
 type Decode<E> = (page: Uint8Array, keyAt: number, valueAt: number, end: number) => E;
 
-const inEmptyTree: PathSpot = { index: 0, isFound: false, page: 0, at: 0, parent: undefined };
+const inEmptyTree: LeafPosition = { index: 0, isFound: false, page: 0, at: 0, parent: undefined };
 
-export class PageTree implements EntryTree<PathSpot> {
+export class PageTree implements EntryTree<LeafPosition> {
   readonly state: TreeState;
   readonly #pages: StepPages;
   readonly #host: TreeHost;
@@ -89,7 +89,7 @@ export class PageTree implements EntryTree<PathSpot> {
     return this.state.size;
   }
 
-  seek(key: Uint8Array): PathSpot {
+  seek(key: Uint8Array): LeafPosition {
     let parent: Parent | undefined;
     let page = this.state.root;
     if (this.size === 0) return inEmptyTree;
@@ -107,7 +107,7 @@ export class PageTree implements EntryTree<PathSpot> {
     return { index: index + found.before, isFound, page, at, parent };
   }
 
-  seekIndex(index: number): PathSpot {
+  seekIndex(index: number): LeafPosition {
     let parent: Parent | undefined;
     const { root, size, height } = this.state;
     if (size === 0) return inEmptyTree;
@@ -138,16 +138,16 @@ export class PageTree implements EntryTree<PathSpot> {
     return { index: Math.min(index, size), isFound, page, at, parent };
   }
 
-  end(): PathSpot {
+  end(): LeafPosition {
     return this.seekIndex(this.size);
   }
 
-  at(spot: PathSpot): Entry {
-    return this.decodeAt(spot, entryIn);
+  at(position: LeafPosition): Entry {
+    return this.decodeAt(position, entryIn);
   }
 
   /** Like {@link at}, without creating views. */
-  decodeAt<E>({ page, at }: PathSpot, decode: Decode<E>): E {
+  decodeAt<E>({ page, at }: LeafPosition, decode: Decode<E>): E {
     return this.#decode(this.#bytes(page), at, decode);
   }
 
@@ -160,22 +160,22 @@ export class PageTree implements EntryTree<PathSpot> {
     return decode(bytes, keyAt, keyAt + keyLength, end);
   }
 
-  insert(spot: PathSpot, key: Uint8Array, value: Uint8Array): void {
+  insert(position: LeafPosition, key: Uint8Array, value: Uint8Array): void {
     const { state } = this;
     const entry = entryBytes(key, value);
     if (state.size === 0) {
       state.root = this.#host.newPage();
       state.height = 0;
       this.#pages.write(state.root, entry);
-    } else if (this.#pages.length(spot.page) + entry.length <= pageMax) {
-      this.#pages.edit(spot.page, spot.at, 0, entry);
-      this.#count(spot.parent, 1);
-    } else this.#split(spot, entry);
+    } else if (this.#pages.length(position.page) + entry.length <= pageMax) {
+      this.#pages.edit(position.page, position.at, 0, entry);
+      this.#count(position.parent, 1);
+    } else this.#split(position, entry);
     state.size++;
   }
 
   /** Inserts an entry into a full leaf. */
-  #split({ page, at, parent, index }: PathSpot, entry: Uint8Array): void {
+  #split({ page, at, parent, index }: LeafPosition, entry: Uint8Array): void {
     const bytes = this.#bytes(page);
     const isLast = index === this.size;
     const cut = isLast ? bytes.length : index === 0 ? 0 : middleOf(bytes, at, entry.length);
@@ -196,8 +196,8 @@ export class PageTree implements EntryTree<PathSpot> {
     this.#addRow(parent, { page, entries: entriesIn(left) }, row);
   }
 
-  replace(spot: PathSpot, value: Uint8Array): void {
-    const { page, at } = spot;
+  replace(position: LeafPosition, value: Uint8Array): void {
+    const { page, at } = position;
     const bytes = this.#bytes(page);
     const end = entryEnd(bytes, at);
     varintAt(bytes, at);
@@ -213,8 +213,8 @@ export class PageTree implements EntryTree<PathSpot> {
       return;
     }
     const name = key.slice();
-    this.removeFrom(spot, 1);
-    this.insert(name.length > 0 ? this.seek(name) : this.seekIndex(spot.index), name, value);
+    this.removeFrom(position, 1);
+    this.insert(name.length > 0 ? this.seek(name) : this.seekIndex(position.index), name, value);
   }
 
   remove(index: number, count: number): void {
@@ -224,22 +224,22 @@ export class PageTree implements EntryTree<PathSpot> {
   }
 
   /** Removes up to `count` entries of one page, and returns how many. */
-  removeFrom(spot: PathSpot, count: number): number {
-    const { page, at, parent } = spot;
+  removeFrom(position: LeafPosition, count: number): number {
+    const { page, at, parent } = position;
     const bytes = this.#bytes(page);
     let end = at;
-    let gone = 0;
-    for (; end < bytes.length && gone < count; gone++) end = entryEnd(bytes, end);
-    this.state.size -= gone;
-    if (end - at === bytes.length) this.#drop(spot, gone);
+    let removedCount = 0;
+    for (; end < bytes.length && removedCount < count; removedCount++) end = entryEnd(bytes, end);
+    this.state.size -= removedCount;
+    if (end - at === bytes.length) this.#drop(position, removedCount);
     else {
       this.#pages.edit(page, at, end - at, emptyBytes);
-      this.#count(parent, -gone);
-      if (parent === undefined || bytes.length - (end - at) >= smallPage) return gone;
-      this.#join(parent);
+      this.#count(parent, -removedCount);
+      if (parent === undefined || bytes.length - (end - at) >= smallPage) return removedCount;
+      this.#mergeLeaf(parent);
     }
-    this.#lower();
-    return gone;
+    this.#collapseRoot();
+    return removedCount;
   }
 
   entries(index: number, count: number, isReverse = false): Generator<Entry> {
@@ -290,7 +290,7 @@ export class PageTree implements EntryTree<PathSpot> {
       bytes += entry.length;
     }
     if (parts.length > 0) flush();
-    for (state.height = 0; rows.length > 1; state.height++) rows = this.#above(rows);
+    for (state.height = 0; rows.length > 1; state.height++) rows = this.#buildParents(rows);
     state.root = rows[0]?.page ?? 0;
   }
 
@@ -304,12 +304,12 @@ export class PageTree implements EntryTree<PathSpot> {
   indexOf(page: number): number | undefined {
     const bytes = this.#pages.get(page);
     if (bytes === undefined || bytes.length === 0 || this.size === 0) return undefined;
-    const spot = this.seek(entryKey(bytes, 0));
-    return spot.isFound && spot.page === page ? spot.index : undefined;
+    const position = this.seek(entryKey(bytes, 0));
+    return position.isFound && position.page === page ? position.index : undefined;
   }
 
   /** Builds the internal pages for these rows. */
-  #above(rows: readonly Row[]): Row[] {
+  #buildParents(rows: readonly Row[]): Row[] {
     const gathered: Row[] = [];
     let [parts, bytes, entries, key]: [Uint8Array[], number, number, Uint8Array] = [
       [],
@@ -381,25 +381,25 @@ export class PageTree implements EntryTree<PathSpot> {
     this.#addRow(above, { page, entries }, { page: added, entries: entriesBelow(other), key });
   }
 
-  /** Removes a page that had `gone` entries, and its ancestors that become empty. */
-  #drop({ page, parent }: Position, gone: number): void {
+  /** Removes a page that had `removedCount` entries, and its ancestors that become empty. */
+  #drop({ page, parent }: Position, removedCount: number): void {
     this.#pages.remove(page);
     if (parent === undefined) return;
     const bytes = this.#bytes(parent.page);
     const end = rowEnd(bytes, parent.at);
     if (end - parent.at === bytes.length) {
-      this.#drop(parent, gone);
+      this.#drop(parent, removedCount);
       return;
     }
     this.#pages.edit(parent.page, parent.at, end - parent.at, emptyBytes);
-    this.#count(parent.parent, -gone);
+    this.#count(parent.parent, -removedCount);
   }
 
   /**
    * Merges a small leaf with its successor, or else its predecessor, if both fit in one page. The
    * later leaf keeps its number, since a scan that deletes as it goes will request it next.
    */
-  #join(parent: Position): void {
+  #mergeLeaf(parent: Position): void {
     const rows = this.#bytes(parent.page);
     let first = parent.at;
     if (rowEnd(rows, first) >= rows.length) {
@@ -419,7 +419,7 @@ export class PageTree implements EntryTree<PathSpot> {
   }
 
   /** Collapses root pages that have only one child. */
-  #lower(): void {
+  #collapseRoot(): void {
     const { state } = this;
     while (state.size > 0 && state.height > 0) {
       const bytes = this.#bytes(state.root);

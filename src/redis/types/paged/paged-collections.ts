@@ -14,7 +14,7 @@ import type {
   Scored,
   Scores,
 } from "../collection-access.js";
-import type { PageTree, PathSpot } from "./page-tree.js";
+import type { LeafPosition, PageTree } from "./page-tree.js";
 import { bytesOfScore, scoreIn, scoreOrder, scoreOrderBytes } from "./score-bytes.js";
 import type { Trees } from "./trees.js";
 
@@ -42,7 +42,7 @@ function scoredIn(page: Uint8Array, keyAt: number, keyEnd: number): Scored {
 class PagedNames {
   readonly trees: Trees;
   protected readonly tree: PageTree;
-  #lastSought: { readonly name: string; readonly spot: PathSpot } | undefined;
+  #lastSought: { readonly name: string; readonly position: LeafPosition } | undefined;
 
   constructor(trees: Trees) {
     this.trees = trees;
@@ -58,24 +58,24 @@ class PagedNames {
   }
 
   delete(name: string): boolean {
-    const spot = this.find(name);
-    if (spot.isFound) this.tree.removeFrom(spot, 1);
+    const position = this.find(name);
+    if (position.isFound) this.tree.removeFrom(position, 1);
     this.#lastSought = undefined;
-    return spot.isFound;
+    return position.isFound;
   }
 
   /** Caches the lookup, since most commands find a name before changing it. */
-  protected find(name: string): PathSpot {
-    if (this.#lastSought?.name === name) return this.#lastSought.spot;
-    const spot = this.tree.seek(bytesOf(name));
-    this.#lastSought = { name, spot };
-    return spot;
+  protected find(name: string): LeafPosition {
+    if (this.#lastSought?.name === name) return this.#lastSought.position;
+    const position = this.tree.seek(bytesOf(name));
+    this.#lastSought = { name, position };
+    return position;
   }
 
   protected write(name: string, value: Uint8Array): void {
-    const spot = this.find(name);
-    if (spot.isFound) this.tree.replace(spot, value);
-    else this.tree.insert(spot, bytesOf(name), value);
+    const position = this.find(name);
+    if (position.isFound) this.tree.replace(position, value);
+    else this.tree.insert(position, bytesOf(name), value);
     this.#lastSought = undefined;
   }
 
@@ -106,8 +106,8 @@ class PagedNames {
 
 export class PagedHash extends PagedNames implements Hash {
   get(field: string): Uint8Array | undefined {
-    const spot = this.find(field);
-    return spot.isFound ? this.tree.decodeAt(spot, valueIn) : undefined;
+    const position = this.find(field);
+    return position.isFound ? this.tree.decodeAt(position, valueIn) : undefined;
   }
 
   set(field: string, value: Uint8Array): void {
@@ -166,9 +166,9 @@ export class PagedList implements List {
     const wanted = Math.min(count, this.size);
     const index = end === "LEFT" ? 0 : this.size - wanted;
     if (wanted === 1) {
-      const spot = this.#tree.seekIndex(index);
-      const element = this.#tree.decodeAt(spot, valueIn);
-      this.#tree.removeFrom(spot, 1);
+      const position = this.#tree.seekIndex(index);
+      const element = this.#tree.decodeAt(position, valueIn);
+      this.#tree.removeFrom(position, 1);
       return [element];
     }
     const elements = [...this.from(index, wanted)];
@@ -202,15 +202,15 @@ export class PagedScores extends PagedNames implements Scores {
   }
 
   get(member: string): number | undefined {
-    const spot = this.find(member);
-    return spot.isFound ? this.tree.decodeAt(spot, scoreValueIn) : undefined;
+    const position = this.find(member);
+    return position.isFound ? this.tree.decodeAt(position, scoreValueIn) : undefined;
   }
 
   set(member: string, score: number): void {
     const present = this.get(member);
     if (Object.is(present, score)) return;
     this.write(member, bytesOfScore(score));
-    if (present !== undefined) this.#leave(member, present);
+    if (present !== undefined) this.#removeFromOrder(member, present);
     const orderKey = scoreOrder(score, member);
     this.#order.insert(this.#order.seek(orderKey), orderKey, emptyBytes);
   }
@@ -218,11 +218,11 @@ export class PagedScores extends PagedNames implements Scores {
   override delete(member: string): boolean {
     const score = this.get(member);
     if (score === undefined) return false;
-    this.#leave(member, score);
+    this.#removeFromOrder(member, score);
     return super.delete(member);
   }
 
-  #leave(member: string, score: number): void {
+  #removeFromOrder(member: string, score: number): void {
     this.#order.removeFrom(this.#order.seek(scoreOrder(score, member)), 1);
   }
 

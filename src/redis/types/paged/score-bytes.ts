@@ -18,7 +18,7 @@ export function bytesOfScore(score: number): Uint8Array {
 /** A member's sort key by score. Positive and negative zero are equal. */
 export function scoreOrder(score: number, member: string): Uint8Array {
   view.setFloat64(0, score === 0 ? 0 : score);
-  turn((bytes[0] ?? 0) >= 0x80);
+  flipBits((bytes[0] ?? 0) >= 0x80);
   const key = pooledBytes(scoreOrderBytes + member.length);
   copyBytes(key, 0, bytes);
   putText(key, scoreOrderBytes, member);
@@ -28,14 +28,14 @@ export function scoreOrder(score: number, member: string): Uint8Array {
 /** @param isOrdered whether they are the beginning of such a key */
 export function scoreIn(from: Uint8Array, isOrdered = false, at = 0): number {
   for (let i = 0; i < scoreOrderBytes; i++) bytes[i] = from[at + i] ?? 0;
-  if (isOrdered) turn((bytes[0] ?? 0) < 0x80);
+  if (isOrdered) flipBits((bytes[0] ?? 0) < 0x80);
   return view.getFloat64(0);
 }
 
 /**
  * Inverts all bits of a negative number, so that lower values sort first; otherwise only the sign.
  */
-function turn(isNegative: boolean): void {
+function flipBits(isNegative: boolean): void {
   if (isNegative) for (let i = 0; i < scoreOrderBytes; i++) bytes[i] = ~(bytes[i] ?? 0);
   else bytes[0] = (bytes[0] ?? 0) ^ 0x80;
 }

@@ -30,9 +30,9 @@ export type Pending = {
   readonly id: StreamId;
   consumer: string;
   /** Unix time in milliseconds. */
-  givenAt: number;
+  deliveredAt: number;
   /** The delivery count. */
-  times: number;
+  deliveryCount: number;
 };
 
 /**
@@ -45,7 +45,7 @@ function keyOf(kind: string, ...names: readonly string[]): Uint8Array {
 }
 
 /** Increments the key, so that the result sorts after all keys with this prefix. */
-function behind(key: Uint8Array): Uint8Array {
+function prefixEnd(key: Uint8Array): Uint8Array {
   const next = key.slice();
   for (let at = next.length - 1; at >= 0; at--) {
     next[at] = ((next[at] ?? 0) + 1) & 0xff;
@@ -55,33 +55,33 @@ function behind(key: Uint8Array): Uint8Array {
 }
 
 function put(tree: EntryTree, key: Uint8Array, value: Uint8Array): void {
-  const spot = tree.seek(key);
-  if (spot.isFound) tree.replace(spot, value);
-  else tree.insert(spot, key, value);
+  const position = tree.seek(key);
+  if (position.isFound) tree.replace(position, value);
+  else tree.insert(position, key, value);
 }
 
 function removeAll(tree: EntryTree, head: Uint8Array): number {
   const { index } = tree.seek(head);
-  const count = tree.seek(behind(head)).index - index;
+  const count = tree.seek(prefixEnd(head)).index - index;
   if (count > 0) tree.remove(index, count);
   return count;
 }
 
 export class Groups {
-  readonly #facts: EntryTree;
+  readonly #metadata: EntryTree;
   readonly #pending: EntryTree;
   readonly #stream: Stream;
 
   constructor(stream: Stream) {
     const { trees } = stream;
     this.#stream = stream;
-    this.#facts = trees.at(treeOf.facts);
+    this.#metadata = trees.at(treeOf.facts);
     this.#pending = trees.at(treeOf.pending);
   }
 
   get(name: string): Group | undefined {
-    const spot = this.#facts.seek(keyOf("g", name));
-    return spot.isFound ? groupIn(name, this.#facts.at(spot).value) : undefined;
+    const position = this.#metadata.seek(keyOf("g", name));
+    return position.isFound ? groupIn(name, this.#metadata.at(position).value) : undefined;
   }
 
   put({ name, lastId, entriesRead }: Group): void {
@@ -89,13 +89,13 @@ export class Groups {
     writer.optional(entriesRead, (to, count) =>
       to.varint(Math.min(count, Number.MAX_SAFE_INTEGER)),
     );
-    put(this.#facts, keyOf("g", name), writer.finishPooled());
+    put(this.#metadata, keyOf("g", name), writer.finishPooled());
   }
 
   /** Removes a group and all its state. */
   remove(name: string): boolean {
-    if (removeAll(this.#facts, keyOf("g", name)) === 0) return false;
-    removeAll(this.#facts, keyOf("c", name));
+    if (removeAll(this.#metadata, keyOf("g", name)) === 0) return false;
+    removeAll(this.#metadata, keyOf("c", name));
     removeAll(this.#pending, keyOf("", name));
     return true;
   }
@@ -109,22 +109,22 @@ export class Groups {
   }
 
   consumer(group: string, name: string): Consumer | undefined {
-    const spot = this.#facts.seek(keyOf("c", group, name));
-    return spot.isFound ? consumerIn(name, this.#facts.at(spot).value) : undefined;
+    const position = this.#metadata.seek(keyOf("c", group, name));
+    return position.isFound ? consumerIn(name, this.#metadata.at(position).value) : undefined;
   }
 
   putConsumer(group: string, { name, seenAt, activeAt, pending }: Consumer): void {
     const writer = new Writer(32).f64(seenAt).f64(activeAt).varint(pending);
-    const before = this.#facts.size;
-    put(this.#facts, keyOf("c", group, name), writer.finishPooled());
-    if (this.#facts.size > before) this.#stream.hasNewConsumer = true;
+    const before = this.#metadata.size;
+    put(this.#metadata, keyOf("c", group, name), writer.finishPooled());
+    if (this.#metadata.size > before) this.#stream.hasNewConsumer = true;
   }
 
   /** Removes a consumer and its pending entries. Returns the number of entries. */
   removeConsumer(group: string, name: string): number {
-    const spot = this.#facts.seek(keyOf("c", group, name));
-    if (!spot.isFound) return 0;
-    this.#facts.remove(spot.index, 1);
+    const position = this.#metadata.seek(keyOf("c", group, name));
+    if (!position.isFound) return 0;
+    this.#metadata.remove(position.index, 1);
     const own = [...this.pendingFrom(group, lowestId)].filter(({ consumer }) => consumer === name);
     for (const { id } of own) this.#drop(group, id);
     return own.length;
@@ -133,14 +133,14 @@ export class Groups {
   /** The number of pending entries of a group. */
   pendingCount(group: string): number {
     const head = keyOf("", group);
-    return this.#pending.seek(behind(head)).index - this.#pending.seek(head).index;
+    return this.#pending.seek(prefixEnd(head)).index - this.#pending.seek(head).index;
   }
 
   /** The pending entries of a group in the order of their ids. */
   *pendingFrom(group: string, from: StreamId): Iterable<Pending> {
     const head = keyOf("", group);
     const first = this.#pending.seek(pendingKey(group, from)).index;
-    const count = this.#pending.seek(behind(head)).index - first;
+    const count = this.#pending.seek(prefixEnd(head)).index - first;
     const entries = this.#pending.entries(first, count);
     for (const { key, value } of this.#stream.work.each(
       entries,
@@ -153,25 +153,25 @@ export class Groups {
   /** The last pending entry of a group. */
   lastPending(group: string): StreamId | undefined {
     const head = keyOf("", group);
-    const { index } = this.#pending.seek(behind(head));
+    const { index } = this.#pending.seek(prefixEnd(head));
     if (this.pendingCount(group) === 0) return undefined;
     for (const { key } of this.#pending.entries(index - 1, 1)) return idIn(key, head.length);
     return undefined;
   }
 
   pending(group: string, id: StreamId): Pending | undefined {
-    const spot = this.#pending.seek(pendingKey(group, id));
-    return spot.isFound ? pendingIn(id, this.#pending.at(spot).value) : undefined;
+    const position = this.#pending.seek(pendingKey(group, id));
+    return position.isFound ? pendingIn(id, this.#pending.at(position).value) : undefined;
   }
 
   /** Records an entry's delivery to a consumer. The caller updates the consumer's counts. */
-  putPending(group: string, { id, consumer, givenAt, times }: Pending): void {
-    const writer = new Writer(64).f64(givenAt).varint(times).raw(bytesOf(consumer));
+  putPending(group: string, { id, consumer, deliveredAt, deliveryCount }: Pending): void {
+    const writer = new Writer(64).f64(deliveredAt).varint(deliveryCount).raw(bytesOf(consumer));
     put(this.#pending, pendingKey(group, id), writer.finishPooled());
   }
 
   /** Removes an acknowledged or deleted entry. Returns false if it was not pending. */
-  settle(group: string, id: StreamId): boolean {
+  removePending(group: string, id: StreamId): boolean {
     const pending = this.pending(group, id);
     if (pending === undefined) return false;
     this.#drop(group, id);
@@ -190,9 +190,9 @@ export class Groups {
   /** The rows of a kind, with the last name of their keys. */
   #rows(kind: string, ...names: readonly string[]): { name: string; value: Uint8Array }[] {
     const head = keyOf(kind, ...names);
-    const { index } = this.#facts.seek(head);
-    const count = this.#facts.seek(behind(head)).index - index;
-    const rows = Array.from(this.#facts.entries(index, count), ({ key, value }) => ({
+    const { index } = this.#metadata.seek(head);
+    const count = this.#metadata.seek(prefixEnd(head)).index - index;
+    const rows = Array.from(this.#metadata.entries(index, count), ({ key, value }) => ({
       name: textOf(key.subarray(head.length + 4)),
       value,
     }));
@@ -217,6 +217,6 @@ function consumerIn(name: string, value: Uint8Array): Consumer {
 
 function pendingIn(id: StreamId, value: Uint8Array): Pending {
   const reader = new Reader(value);
-  const [givenAt, times] = [reader.f64(), reader.varint()];
-  return { id, givenAt, times, consumer: textOf(reader.raw(reader.remaining)) };
+  const [deliveredAt, deliveryCount] = [reader.f64(), reader.varint()];
+  return { id, deliveredAt, deliveryCount, consumer: textOf(reader.raw(reader.remaining)) };
 }

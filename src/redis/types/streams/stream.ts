@@ -34,14 +34,14 @@ export type StreamEntry = {
 export type Trim = {
   readonly keeps: { readonly length: number } | { readonly from: StreamId };
   /** Whether trimming is approximate, so that entries are removed in blocks. */
-  readonly isRough: boolean;
+  readonly isApproximate: boolean;
   /** The maximum entries to remove; 0 means no limit. */
   readonly limit: number;
 };
 
 /** The number of entries that an approximate trim removes as a block. */
 const blockEntries = 100;
-const factsKey = bytesOf("s");
+const metadataKey = bytesOf("s");
 
 export class Stream {
   readonly trees: StreamTrees;
@@ -59,10 +59,10 @@ export class Stream {
     this.work = work;
     this.trees = trees;
     this.#log = trees.at(treeOf.log);
-    const facts = trees.at(treeOf.facts);
-    const spot = facts.seek(factsKey);
-    if (!spot.isFound) return;
-    const { value } = facts.at(spot);
+    const metadata = trees.at(treeOf.facts);
+    const position = metadata.seek(metadataKey);
+    if (!position.isFound) return;
+    const { value } = metadata.at(position);
     this.lastId = idIn(value);
     this.maxDeletedId = idIn(value, 16);
     this.entriesAdded = new Reader(value, 32).varint();
@@ -78,10 +78,10 @@ export class Stream {
     putId(value, 0, lastId);
     putId(value, 16, maxDeletedId);
     putVarint(value, 32, entriesAdded);
-    const facts = this.trees.at(treeOf.facts);
-    const spot = facts.seek(factsKey);
-    if (spot.isFound) facts.replace(spot, value);
-    else facts.insert(spot, factsKey, value);
+    const metadata = this.trees.at(treeOf.facts);
+    const position = metadata.seek(metadataKey);
+    if (position.isFound) metadata.replace(position, value);
+    else metadata.insert(position, metadataKey, value);
   }
 
   get length(): number {
@@ -154,8 +154,8 @@ export class Stream {
 
   /** The entry with this id, if it is still there. */
   entry(id: StreamId): StreamEntry | undefined {
-    const spot = this.#log.seek(idBytes(id));
-    return spot.isFound ? { id, fields: fieldsIn(this.#log.at(spot).value) } : undefined;
+    const position = this.#log.seek(idBytes(id));
+    return position.isFound ? { id, fields: fieldsIn(this.#log.at(position).value) } : undefined;
   }
 
   has(id: StreamId): boolean {
@@ -171,10 +171,10 @@ export class Stream {
   }
 
   /** Removes the oldest entries. Returns how many. */
-  trim({ keeps, isRough, limit }: Trim): number {
+  trim({ keeps, isApproximate, limit }: Trim): number {
     const surplus = "length" in keeps ? this.length - keeps.length : this.#indexOf(keeps.from);
     const max = limit > 0 ? Math.min(surplus, limit) : surplus;
-    const count = isRough && max < this.length ? max - (max % blockEntries) : max;
+    const count = isApproximate && max < this.length ? max - (max % blockEntries) : max;
     if (count > 0) this.#log.remove(0, count);
     return Math.max(0, count);
   }

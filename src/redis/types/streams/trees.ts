@@ -3,7 +3,7 @@
 // older release.
 
 import type { Reader, Writer } from "../../../base/binary.js";
-import type { Entry, EntryTree, Spot } from "../paged/entry-tree.js";
+import type { Entry, EntryTree, TreePosition } from "../paged/entry-tree.js";
 
 /** The trees of one stream, by number. */
 export type StreamTrees = { at(number: number): EntryTree };
@@ -23,7 +23,7 @@ class WholeTree implements EntryTree {
   }
 
   /** The entry with this key, or the index where it belongs. */
-  seek(key: Uint8Array): Spot {
+  seek(key: Uint8Array): TreePosition {
     let low = 0;
     let high = this.#entries.length;
     while (low < high) {
@@ -32,28 +32,28 @@ class WholeTree implements EntryTree {
       if (Buffer.compare(other, key) < 0) low = middle + 1;
       else high = middle;
     }
-    const keyThere = this.#entries[low]?.key;
-    return { index: low, isFound: keyThere !== undefined && Buffer.compare(keyThere, key) === 0 };
+    const foundKey = this.#entries[low]?.key;
+    return { index: low, isFound: foundKey !== undefined && Buffer.compare(foundKey, key) === 0 };
   }
 
-  seekIndex(index: number): Spot {
+  seekIndex(index: number): TreePosition {
     return { index, isFound: index >= 0 && index < this.size };
   }
 
-  end(): Spot {
+  end(): TreePosition {
     return { index: this.size, isFound: false };
   }
 
   /** The entry that was found. */
-  at({ index }: Spot): Entry {
+  at({ index }: TreePosition): Entry {
     return this.#entries[index] as Entry;
   }
 
-  insert({ index }: Spot, key: Uint8Array, value: Uint8Array): void {
+  insert({ index }: TreePosition, key: Uint8Array, value: Uint8Array): void {
     this.#entries.splice(index, 0, { key, value });
   }
 
-  replace({ index }: Spot, value: Uint8Array): void {
+  replace({ index }: TreePosition, value: Uint8Array): void {
     const { key } = this.#entries[index] as Entry;
     this.#entries[index] = { key, value };
   }

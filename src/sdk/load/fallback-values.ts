@@ -10,7 +10,7 @@ type Entry<Value> = {
   readonly value: StoredForm<Value> | undefined;
   readonly until: number;
   /** The count of successful cache operations when the load began. */
-  readonly worked: number;
+  readonly successes: number;
 };
 
 /** A value that may still be used; undefined means that the origin has none. */
@@ -27,7 +27,7 @@ export class FallbackValues<Value> {
   find(name: string, now: number, successes: number): UsableValue<Value> | undefined {
     const held = this.#values.get(name);
     if (held === undefined) return undefined;
-    if (now < held.until && held.worked === successes) return { value: held.value?.copy() };
+    if (now < held.until && held.successes === successes) return { value: held.value?.copy() };
     this.#values.delete(name);
     return undefined;
   }

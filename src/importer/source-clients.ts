@@ -3,8 +3,8 @@
 
 import { ServerError } from "../resp/reply-parser.js";
 import { textOf } from "./connection.js";
-import { clientName } from "./old-address.js";
 import type { RedisServer } from "./redis-server.js";
+import { clientName } from "./source-address.js";
 
 /** How many seconds a client counts as active after its last command. */
 const activeSeconds = 5;

@@ -16,11 +16,11 @@ type Wait = {
   readonly until: Instant;
   readonly done: (missing: string) => void;
   nextAt: Instant;
-  isAsking: boolean;
+  isQuerying: boolean;
   missing: string;
 };
 
-export class VotesFirst {
+export class VoterPlacementWait {
   readonly #node: NodeDriver;
   readonly #waits = new Set<Wait>();
 
@@ -40,7 +40,7 @@ export class VotesFirst {
   moved(home: string, deadline: Instant, done: Wait["done"]): void {
     const now = this.#node.options.ports.clock.now();
     const until = after(deadline, -pauseMs);
-    const wait = { home, until, done, nextAt: now, isAsking: false, missing: "" };
+    const wait = { home, until, done, nextAt: now, isQuerying: false, missing: "" };
     this.#waits.add(wait);
     this.#check(now);
   }
@@ -48,16 +48,16 @@ export class VotesFirst {
   #check(now: Instant): void {
     for (const wait of this.#waits) {
       if (now >= wait.until) this.#end(wait, wait.missing || "the Raft leader is not responding");
-      else if (!wait.isAsking && now >= wait.nextAt) this.#ask(wait, now);
+      else if (!wait.isQuerying && now >= wait.nextAt) this.#query(wait, now);
     }
   }
 
-  #ask(wait: Wait, now: Instant): void {
-    wait.isAsking = true;
+  #query(wait: Wait, now: Instant): void {
+    wait.isQuerying = true;
     wait.nextAt = after(now, pollMs);
     const deadline = earlier(wait.until, after(now, requestMs));
     this.#node.voters.home.ask(wait.home, deadline, (missing) => {
-      wait.isAsking = false;
+      wait.isQuerying = false;
       wait.missing = missing;
       if (missing === "") this.#end(wait, missing);
     });
