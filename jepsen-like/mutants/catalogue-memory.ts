@@ -30,14 +30,14 @@ export const memoryMutants: readonly Mutant[] = [
   },
   {
     name: "lower-limit-counts-at-once",
-    rule: "§C2 a lower limit frees room only once it is confirmed",
+    rule: "§C2 a lower limit frees memory only once it is confirmed",
     at: "lower-limit-is-confirmed",
     change: valued("outstanding.slice(-1)"),
     test: "test/cache/budget/room-plan.test.ts",
   },
   {
     name: "write-waits-for-a-silent-node",
-    rule: "§C2 no write waits for a node that does not answer",
+    rule: "§C2 no write waits for an unresponsive node",
     at: "nobody-waits-for-silence",
     change: dropped,
     scenarios: ["node-grants-nothing"],

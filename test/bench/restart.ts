@@ -64,7 +64,7 @@ function bytesReadBy(pid: number | undefined): number {
 }
 
 /**
- * The same, once it reads no more: copies that others replaced meanwhile are read to their end
+ * The same, after loading: replicas that others replaced meanwhile are read to their end
  * after the cluster is healthy.
  */
 async function bytesReadWhileIdle(pid: number | undefined): Promise<number> {

@@ -253,7 +253,7 @@ export class ShardWorld {
       const item = this.model.find(record.namespace, fromUtf8(record.key));
       if (item === undefined) throw new Error("a victim is an item that is there");
       expect(item.namespace).toBe(put.namespace);
-      expect(item.key, "the replaced item is no victim").not.toBe(put.key);
+      expect(item.key, "the replaced item is not evicted").not.toBe(put.key);
       return item;
     });
     const replaced = this.model.find(put.namespace, put.key);
@@ -267,7 +267,7 @@ export class ShardWorld {
       return left <= namespace.shareBytes && count <= itemsMax;
     };
     expect(fits(items), "the victims make enough room").toBe(true);
-    if (items.length > 0) expect(fits(items.slice(0, -1)), "no victim too many").toBe(false);
+    if (items.length > 0) expect(fits(items.slice(0, -1)), "eviction is minimal").toBe(false);
     this.#checkOrder(items, put.key);
   }
 
@@ -293,7 +293,7 @@ export class ShardWorld {
       (item) => item.namespace === first.namespace && item.key !== replaced && isNoticed(item),
     );
     const left = stays.map((item) => item.key).filter((key) => !expiredFirst.includes(key));
-    expect(left, "nothing that expired a while ago stays").toEqual([]);
+    expect(left, "long-expired items are freed").toEqual([]);
   }
 
   #applyToModel(record: DataRecord, at: number): void {

@@ -87,7 +87,7 @@ describe.skipIf(noBrowser !== undefined)("the console's page", () => {
     await page.close();
   });
 
-  it("asks before it changes anything, and shows why something is refused", async () => {
+  it("asks for confirmation before a change, and shows why one is rejected", async () => {
     const source = new SimulatedSource(3, 16);
     const { url } = await serve(source);
     const { page, faults } = await open(url);

@@ -15,22 +15,22 @@ function step(request: Partial<VoterInput>) {
   return nextVoterStep(state, { voters: five, ...noNodes, ...request });
 }
 
-it("leaves the voters alone while none is gone", () => {
+it("changes nothing while no voter is lost", () => {
   expect(step({ eligible: [n6] })).toBeUndefined();
 });
 
-it("passes a vote on to a node that has the log", () => {
+it("replaces a lost voter with a node that has caught up", () => {
   expect(step({ gone: [n5], eligible: [n6] })).toEqual({ add: [n6], remove: [n5] });
   expect(step({ leaving: [n4], eligible: [n6] })).toEqual({ add: [n6], remove: [n4] });
 });
 
-it("makes five voters three when two are gone, and only then", () => {
+it("shrinks from five voters to three only when two are lost", () => {
   expect(step({ gone: [n5] })).toBeUndefined();
   expect(step({ gone: [n4, n5] })).toEqual({ add: [], remove: [n4, n5] });
   expect(step({ leaving: [n4, n5] })).toBeUndefined();
 });
 
-it("makes four voters three when one is gone", () => {
+it("shrinks from four voters to three when one is lost", () => {
   expect(step({ voters: ids.slice(0, 4), gone: [n4] })).toEqual({ add: [], remove: [n4] });
   expect(step({ voters: ids.slice(0, 2), gone: [n1] })).toBeUndefined();
 });

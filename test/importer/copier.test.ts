@@ -1,4 +1,4 @@
-// The relay and the copier on their own, where the commands that they send can be counted.
+// The relay and the copier in isolation, so that their commands can be counted.
 import { Duplex } from "node:stream";
 import { expect, it } from "vitest";
 import { Connection, textOf } from "../../src/importer/connection.js";

@@ -80,7 +80,7 @@ describe("heartbeats", () => {
     expect(kinds.length).toBeLessThanOrEqual(7);
     node.raft.propose([utf8("a")], node.now);
     node.work();
-    expect(heartbeatCount(node.pass(300)), "an entry is on its way").toBeGreaterThanOrEqual(2 * 3);
+    expect(heartbeatCount(node.pass(300)), "an entry is in flight").toBeGreaterThanOrEqual(2 * 3);
   });
 
   it("speed up again once a follower misses one", () => {

@@ -35,10 +35,10 @@ class World {
   readonly pool = {
     channel: () => ({
       makeUnaryRequest: (...args: unknown[]) => {
-        const answer = args.at(-1) as (error: ServiceError | null, reply?: object) => void;
+        const response = args.at(-1) as (error: ServiceError | null, reply?: object) => void;
         const reply = { shards: [], nodes: [], clusterId: "c", mapVersion: 1 };
         if (!this.isUp) this.asked++;
-        queueMicrotask(() => (this.isUp ? answer(null, reply) : answer(unavailable)));
+        queueMicrotask(() => (this.isUp ? response(null, reply) : response(unavailable)));
         return { cancel: () => undefined };
       },
     }),
@@ -65,7 +65,7 @@ class World {
   constructor() {
     const settings = { timeoutMs: 5000, tryTimeoutMs: 600, attemptsMax: 100 };
     const { pool, router, reachability } = this;
-    const streams = { submit: (one: Attempt) => this.#answer(one), cancel: () => undefined };
+    const streams = { submit: (one: Attempt) => this.#respond(one), cancel: () => undefined };
     const shared = { streams, pool, router, reachability, settings, now };
     this.items = new NamespaceClient("default", text, {
       ...shared,
@@ -79,7 +79,7 @@ class World {
     });
   }
 
-  #answer(attempt: Attempt): void {
+  #respond(attempt: Attempt): void {
     queueMicrotask(() => {
       if (attempt.owner.over) return;
       if (this.isOverloaded) attempt.owner.failed(attempt, new CacheError("OVERLOADED", "shed"));
@@ -93,7 +93,7 @@ class World {
   }
 }
 
-/** How long something took on the virtual clock, and how it ended. */
+/** The duration of a call in virtual time, and its outcome. */
 async function timed(call: () => Promise<unknown>): Promise<{ ms: number; code: string }> {
   const startedAt = now();
   let ended: { ms: number; code: string } | undefined;

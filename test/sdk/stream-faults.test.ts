@@ -61,7 +61,7 @@ it("settles every operation once, by its deadline, with an accurate outcome", as
   expect(longestMs).toBeLessThanOrEqual(timeoutMs + 100);
   for (const [at, { done, doubtful, sums }] of tallies.entries()) {
     const total = Number((await items.get(`n${at}`)) ?? 0);
-    expect(new Set(sums).size, "no sum is told twice").toBe(sums.length);
+    expect(new Set(sums).size, "every sum is returned once").toBe(sums.length);
     expect(total).toBeGreaterThanOrEqual(done);
     expect(total).toBeLessThanOrEqual(done + doubtful);
   }

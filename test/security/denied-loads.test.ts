@@ -50,7 +50,7 @@ const loads: Readonly<Record<string, Load>> = {
 const rounds = 8;
 
 describe.each(Object.entries(loads))("%s", (method, load) => {
-  it("gives a reader what is cached, and reports what it cannot store", async () => {
+  it("serves cached values to a read-only user, and reports denied fills", async () => {
     await using user = await userWith("reader", "default");
     const problems: unknown[] = [];
     user.client.on("loadTrouble", (event) => void problems.push(event));
@@ -65,7 +65,7 @@ describe.each(Object.entries(loads))("%s", (method, load) => {
     await expect(load(user.items, "missing", true)).rejects.toMatchObject(problem.error);
   });
 
-  it("stores again once the reader is a writer", async () => {
+  it("stores again once the user gains the writer role", async () => {
     await using user = await userWith("reader", "default");
     await load(user.items, method);
     await secure.admin.admin.users.grant(user.name, [{ role: "writer", namespaces: "default" }]);
@@ -85,7 +85,7 @@ describe.each(Object.entries(loads))("%s", (method, load) => {
   });
 });
 
-it("the client for fetch gives a reader what is cached, and the denial for a miss", async () => {
+it("the fetch client serves hits to a read-only user, and denies a miss", async () => {
   await using user = await userWith("reader", "default");
   const endpoints = [`https://${secure.node.httpAddress}`];
   const client = connectByFetch({

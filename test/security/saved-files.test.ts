@@ -41,7 +41,7 @@ function saved(content: string | Uint8Array): string {
   return path;
 }
 
-/** The node's key in the older form of OpenSSL, or encrypted. */
+/** The node's key in OpenSSL's legacy SEC1 format, or encrypted. */
 function keyAs(type: "sec1" | "pkcs8", cipher?: string): string {
   const secret = cipher === undefined ? {} : { cipher, passphrase: "secret" };
   return createPrivateKey(key).export({ type, format: "pem", ...secret }) as string;
@@ -152,11 +152,11 @@ describe("a client", () => {
     writeFileSync(files.cert, readFileSync(next.cert));
     writeFileSync(files.key, readFileSync(next.key));
     vi.useRealTimers();
-    const whileEarly = contextNow();
+    const beforeValid = contextNow();
     vi.useFakeTimers({ toFake: ["Date"], now: later });
-    const onceValid = contextNow();
+    const afterValid = contextNow();
     vi.useRealTimers();
-    expect([whileEarly === first, onceValid === first]).toEqual([true, false]);
+    expect([beforeValid === first, afterValid === first]).toEqual([true, false]);
   });
 
   const token = `hf_0123456789ab_${"x".repeat(43)}`;

@@ -66,7 +66,7 @@ it("accepts unbounded staleness only when the whole region is partitioned", () =
   const { cutOff, ask } = region();
   expect(ask()).toBeUndefined();
   cutOff.asked = true;
-  expect(ask(), "the asking node still reaches the primary").toBeUndefined();
+  expect(ask(), "the requester still reaches the primary").toBeUndefined();
   cutOff.asking = true;
   expect(ask()).toBe("STALE");
 });
@@ -96,7 +96,7 @@ it("tries another local node while the first is unresponsive", () => {
   reads.ask(first.node, request, instant(100), () => undefined);
   expect(reads.neighbourFor(request, held)).toBe("n2");
   reads.ask(second.node, request, instant(100), () => undefined);
-  expect(reads.neighbourFor(request, held), "the primary answers").toBeUndefined();
+  expect(reads.neighbourFor(request, held), "the primary responds").toBeUndefined();
   now = 1000;
   expect(reads.neighbourFor(request, held)).toBe("n1");
 });

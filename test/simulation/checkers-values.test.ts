@@ -183,6 +183,6 @@ describe("asynchronous writes over failovers", () => {
     expect(epochs([inherited, written, get("x", [4, 5], { epoch: 3 })])).toBeUndefined();
     const gone = [inherited, get(undefined, [4, 5], { epoch: 2 })];
     expect(epochs(gone)).toBe("async");
-    expect(epochs(gone, [loss(2, 0)]), "a deposed primary named it").toBeUndefined();
+    expect(epochs(gone, [loss(2, 0)]), "a deposed primary reported it").toBeUndefined();
   });
 });

@@ -16,7 +16,7 @@ import type { Stage } from "./stage.js";
 const namespace = "loose";
 
 /** A database behind the cluster, with readers and workers. */
-class Town {
+class OriginFixture {
   readonly database: SimDatabase;
   /** Where readers load from. */
   source: "primary" | "replica" = "primary";
@@ -190,22 +190,22 @@ const overtakenWrite: Directed = {
   name: "write-through-overtaken",
   rule: "PROTOCOL §14 if the written item cannot be stored, its key is killed before the answer",
   script(stage) {
-    const town = new Town(stage).writeThrough();
+    const fixture = new OriginFixture(stage).writeThrough();
     const { shard, primary, backups } = castOf(stage);
     const key = stage.keyIn(shard);
-    town.database.commit(key, "old");
+    fixture.database.commit(key, "old");
     settle(stage);
-    const listener = new WriteListener(stage, town.database, backups[0], { lateMs: 6000 });
+    const listener = new WriteListener(stage, fixture.database, backups[0], { lateMs: 6000 });
     const written = listener.begin(setRequest(key, "new", { namespace }));
     stage.runFor(100);
     // The lease ends with its primary, and a reader loads the old row.
     stage.kill(primary);
     successor(stage, shard, primary);
-    town.keep(key);
+    fixture.keep(key);
     stage.assume(written.answer === undefined, "the write goes on");
     stage.eventually("the end of the write", () => written.answer !== undefined);
-    const row = town.database.read(key);
-    const cached = town.cached(key);
+    const row = fixture.database.read(key);
+    const cached = fixture.cached(key);
     const isRight = written.answer?.ok !== true || cached === undefined || cached === row;
     stage.demand(isRight, "I25", `${cached} is cached after ${row} was acknowledged`);
   },
@@ -216,20 +216,20 @@ const throughStorm: Directed = {
   name: "write-through-storm",
   rule: "I25 after an acknowledged write_through, no reader gets an older row",
   script(stage) {
-    const town = new Town(stage).writeThrough();
+    const fixture = new OriginFixture(stage).writeThrough();
     const { random } = stage.cluster;
-    const worker = town.follow(town.worker());
+    const worker = fixture.follow(fixture.worker());
     const keys = ["a", "b", "c"];
-    for (const key of keys) town.database.commit(key, stage.value());
+    for (const key of keys) fixture.database.commit(key, stage.value());
     for (let turn = 0; turn < 10; turn++) {
       const key = random.pick(keys);
       const value = stage.value();
-      town.keepReading(key);
+      fixture.keepReading(key);
       const node = random.pick(stage.others().filter(({ running }) => running !== undefined));
       const lateMs = random.pick([1, 1, 30, 300]);
       const dies = ["dies before the commit", "dies after the commit"] as const;
       const outcome = random.chance(0.7) ? "answers" : random.pick(dies);
-      const listener = new WriteListener(stage, town.database, node, { lateMs, fate: outcome });
+      const listener = new WriteListener(stage, fixture.database, node, { lateMs, fate: outcome });
       const identity = identityOf(`writer-${turn}`, 1);
       const written = listener.begin(setRequest(key, value, { namespace, identity }));
       stage.runFor(random.float() * 60);
@@ -241,15 +241,15 @@ const throughStorm: Directed = {
       }
       stage.until("the end of a write", () => written.answer !== undefined || listener.isGone);
       if (!listener.isGone && written.answer?.ok === true) {
-        const cached = town.cached(key);
+        const cached = fixture.cached(key);
         const isRight = cached === undefined || cached === value;
         stage.demand(isRight, "I25", `${cached} is cached after ${value} was acknowledged`);
       }
-      stage.until("a quiet database", () => town.database.isQuiet);
+      stage.until("a quiet database", () => fixture.database.isQuiet);
       if (!listener.isGone) listener.close();
     }
-    town.stopReading();
-    town.judge(worker, keys);
+    fixture.stopReading();
+    fixture.judge(worker, keys);
     worker.disconnect();
   },
 };
@@ -258,17 +258,17 @@ const repeatedWrite: Directed = {
   name: "write-through-repeated",
   rule: "PROTOCOL §14 a repeated write does not reach the origin a second time",
   script(stage) {
-    const town = new Town(stage).writeThrough();
+    const fixture = new OriginFixture(stage).writeThrough();
     const { shard, backups } = castOf(stage);
     const key = stage.keyIn(shard);
-    const listener = new WriteListener(stage, town.database, backups[0], { lateMs: 1 });
+    const listener = new WriteListener(stage, fixture.database, backups[0], { lateMs: 1 });
     const identity = identityOf("writer", 1);
     const first = setRequest(key, "first", { namespace, identity });
     stage.demand(listener.write(first)?.ok === true, "I22", "the first write fails");
     listener.write(setRequest(key, "second", { namespace, identity: identityOf("another", 1) }));
     // The first writer did not get its response.
     listener.write(first);
-    const row = town.database.read(key);
+    const row = fixture.database.read(key);
     stage.demand(row === "second", "I16", `the row is ${row} after a repetition`);
   },
 };
@@ -277,15 +277,15 @@ const lateCommit: Directed = {
   name: "origin-late-commit",
   rule: "PROTOCOL §14 a commit is invalidated once readers see it, not when it stands in the log",
   script(stage) {
-    const town = new Town(stage);
-    const worker = town.follow(town.worker());
-    town.database.commit("row", "old");
-    town.keep("row");
-    town.keepReading("row");
-    town.database.commit("row", "new", 300);
+    const fixture = new OriginFixture(stage);
+    const worker = fixture.follow(fixture.worker());
+    fixture.database.commit("row", "old");
+    fixture.keep("row");
+    fixture.keepReading("row");
+    fixture.database.commit("row", "new", 300);
     stage.runFor(400);
-    town.stopReading();
-    town.judge(worker, ["row"]);
+    fixture.stopReading();
+    fixture.judge(worker, ["row"]);
   },
 };
 
@@ -293,15 +293,15 @@ const lateBulk: Directed = {
   name: "origin-late-bulk",
   rule: "PROTOCOL §14 everything is invalidated for a large transaction once readers see it",
   script(stage) {
-    const town = new Town(stage);
-    const worker = town.follow(town.worker());
-    town.database.commit("row", "old");
-    town.keep("row");
-    town.keepReading("row");
-    town.database.commit("row", "new", 300, 5000);
+    const fixture = new OriginFixture(stage);
+    const worker = fixture.follow(fixture.worker());
+    fixture.database.commit("row", "old");
+    fixture.keep("row");
+    fixture.keepReading("row");
+    fixture.database.commit("row", "new", 300, 5000);
     stage.runFor(400);
-    town.stopReading();
-    town.judge(worker, ["row"]);
+    fixture.stopReading();
+    fixture.judge(worker, ["row"]);
   },
 };
 
@@ -309,18 +309,18 @@ const deadWorker: Directed = {
   name: "origin-dead-worker",
   rule: "PROTOCOL §14 a position of the log is confirmed after the receipts of all before it",
   script(stage) {
-    const town = new Town(stage);
-    const first = town.follow(town.worker());
-    town.database.commit("row", "old");
+    const fixture = new OriginFixture(stage);
+    const first = fixture.follow(fixture.worker());
+    fixture.database.commit("row", "old");
     stage.until("the end of the log", () => first.isDone);
-    town.keep("row");
+    fixture.keep("row");
     const { door, nodes } = stage.cluster;
     for (const id of nodes.keys()) door.setCut(id, true);
-    town.database.commit("row", "new");
+    fixture.database.commit("row", "new");
     stage.runFor(100);
     first.disconnect();
     for (const id of nodes.keys()) door.setCut(id, false);
-    town.judge(town.follow(town.worker()), ["row"]);
+    fixture.judge(fixture.follow(fixture.worker()), ["row"]);
   },
 };
 
@@ -328,11 +328,11 @@ const firstStart: Directed = {
   name: "origin-first-start",
   rule: "PROTOCOL §14 the mapped namespaces are invalidated after the slot was created",
   script(stage) {
-    const town = new Town(stage);
-    town.database.commit("row", "old");
-    town.keep("row");
-    town.database.commit("row", "new");
-    town.judge(town.follow(town.worker()), ["row"]);
+    const fixture = new OriginFixture(stage);
+    fixture.database.commit("row", "old");
+    fixture.keep("row");
+    fixture.database.commit("row", "new");
+    fixture.judge(fixture.follow(fixture.worker()), ["row"]);
   },
 };
 
@@ -340,17 +340,17 @@ const lostSlot: Directed = {
   name: "origin-lost-slot",
   rule: "PROTOCOL §14 after a lost slot, a new one is made and the namespaces are invalidated",
   script(stage) {
-    const town = new Town(stage);
-    const first = town.follow(town.worker());
-    town.database.commit("row", "old");
+    const fixture = new OriginFixture(stage);
+    const first = fixture.follow(fixture.worker());
+    fixture.database.commit("row", "old");
     stage.until("the end of the log", () => first.isDone);
-    town.keep("row");
+    fixture.keep("row");
     first.disconnect();
-    town.database.commit("row", "new");
-    town.database.loseSlots();
-    const next = town.worker();
+    fixture.database.commit("row", "new");
+    fixture.database.loseSlots();
+    const next = fixture.worker();
     stage.eventually("a worker that follows the log", () => next.isFollowing);
-    town.judge(next, ["row"]);
+    fixture.judge(next, ["row"]);
   },
 };
 
@@ -358,15 +358,15 @@ const hiddenAtStart: Directed = {
   name: "origin-hidden-at-start",
   rule: "PROTOCOL §14 the first invalidation waits for what was committed before the slot",
   script(stage) {
-    const town = new Town(stage);
-    town.database.commit("row", "old");
-    town.keep("row");
-    town.keepReading("row");
-    town.database.commit("row", "new", 400);
-    const worker = town.worker();
+    const fixture = new OriginFixture(stage);
+    fixture.database.commit("row", "old");
+    fixture.keep("row");
+    fixture.keepReading("row");
+    fixture.database.commit("row", "new", 400);
+    const worker = fixture.worker();
     stage.runFor(500);
-    town.stopReading();
-    town.judge(town.follow(worker), ["row"]);
+    fixture.stopReading();
+    fixture.judge(fixture.follow(worker), ["row"]);
   },
 };
 
@@ -376,21 +376,21 @@ function restored(name: string, rule: string, asNew: boolean): Directed {
     name,
     rule,
     script(stage) {
-      const town = new Town(stage);
-      const worker = town.follow(town.worker());
-      town.database.commit("row", "old");
+      const fixture = new OriginFixture(stage);
+      const worker = fixture.follow(fixture.worker());
+      fixture.database.commit("row", "old");
       stage.until("the end of the log", () => worker.isDone);
       stage.runFor(50);
-      const backup = town.database.backUp();
-      town.database.commit("row", "lost");
+      const backup = fixture.database.backUp();
+      fixture.database.commit("row", "lost");
       stage.until("the end of the log", () => worker.isDone);
-      town.keep("row");
+      fixture.keep("row");
       worker.disconnect();
-      town.database.restore(backup, asNew);
+      fixture.database.restore(backup, asNew);
       // A new process has no state, so it must detect the change from the slot's name.
-      const next = asNew ? town.worker() : worker;
+      const next = asNew ? fixture.worker() : worker;
       if (!asNew) next.connect();
-      town.judge(town.follow(next), ["row"]);
+      fixture.judge(fixture.follow(next), ["row"]);
     },
   };
 }
@@ -399,18 +399,18 @@ const laggingReplica: Directed = {
   name: "origin-lagging-replica",
   rule: "PROTOCOL §14 once a replica has a change, it is invalidated again for its readers",
   script(stage) {
-    const town = new Town(stage);
-    town.source = "replica";
-    town.database.replicaLagMs = 300;
-    const worker = town.follow(town.worker({ hasReplica: true }));
-    town.database.commit("row", "old");
+    const fixture = new OriginFixture(stage);
+    fixture.source = "replica";
+    fixture.database.replicaLagMs = 300;
+    const worker = fixture.follow(fixture.worker({ hasReplica: true }));
+    fixture.database.commit("row", "old");
     stage.runFor(400);
-    town.keep("row");
-    town.keepReading("row");
-    town.database.commit("row", "new");
+    fixture.keep("row");
+    fixture.keepReading("row");
+    fixture.database.commit("row", "new");
     stage.runFor(400);
-    town.stopReading();
-    town.judge(worker, ["row"]);
+    fixture.stopReading();
+    fixture.judge(worker, ["row"]);
   },
 };
 
@@ -420,19 +420,19 @@ function replaced(name: string, rule: string, isFollowed: boolean): Directed {
     name,
     rule,
     script(stage) {
-      const town = new Town(stage);
-      const worker = town.follow(town.worker());
-      town.database.commit("row", "old");
+      const fixture = new OriginFixture(stage);
+      const worker = fixture.follow(fixture.worker());
+      fixture.database.commit("row", "old");
       stage.until("the end of the log", () => worker.isDone);
-      town.keep("row");
+      fixture.keep("row");
       const { door, nodes } = stage.cluster;
       if (isFollowed) for (const id of nodes.keys()) door.setCut(id, true);
       else worker.disconnect();
-      town.database.replaceTable(new Map([["row", "new"]]));
+      fixture.database.replaceTable(new Map([["row", "new"]]));
       // The worker has reached the end of the log, but is not done until the cache is invalidated.
       if (isFollowed) stage.runFor(100);
       for (const id of nodes.keys()) door.setCut(id, false);
-      town.judge(isFollowed ? worker : town.follow(town.worker()), ["row"]);
+      fixture.judge(isFollowed ? worker : fixture.follow(fixture.worker()), ["row"]);
     },
   };
 }
@@ -441,21 +441,21 @@ const awayAndBack: Directed = {
   name: "origin-table-away-and-back",
   rule: "PROTOCOL §14 changes that were skipped by another picture of the tables are not forgotten",
   script(stage) {
-    const town = new Town(stage);
-    const first = town.follow(town.worker());
-    town.database.commit("row", "old");
+    const fixture = new OriginFixture(stage);
+    const first = fixture.follow(fixture.worker());
+    fixture.database.commit("row", "old");
     stage.until("the end of the log", () => first.isDone);
-    town.keep("row");
+    fixture.keep("row");
     const { door, nodes } = stage.cluster;
     for (const id of nodes.keys()) door.setCut(id, true);
-    town.database.isAway = true;
+    fixture.database.isAway = true;
     stage.runFor(100);
-    town.database.commit("row", "new");
+    fixture.database.commit("row", "new");
     stage.runFor(100);
     first.disconnect();
-    town.database.isAway = false;
+    fixture.database.isAway = false;
     for (const id of nodes.keys()) door.setCut(id, false);
-    town.judge(town.follow(town.worker()), ["row"]);
+    fixture.judge(fixture.follow(fixture.worker()), ["row"]);
   },
 };
 
@@ -463,18 +463,18 @@ const leftTooSoon: Directed = {
   name: "origin-left-too-soon",
   rule: "PROTOCOL §14 a worker leaves no place in the log before the namespaces are cleared",
   script(stage) {
-    const town = new Town(stage);
-    const first = town.follow(town.worker({ mayBeKept: false }));
-    town.database.commit("row", "old");
+    const fixture = new OriginFixture(stage);
+    const first = fixture.follow(fixture.worker({ mayBeKept: false }));
+    fixture.database.commit("row", "old");
     stage.until("the end of the log", () => first.isDone);
-    town.keep("row");
+    fixture.keep("row");
     const { door, nodes } = stage.cluster;
     for (const id of nodes.keys()) door.setCut(id, true);
-    town.database.replaceTable(new Map([["row", "new"]]));
+    fixture.database.replaceTable(new Map([["row", "new"]]));
     stage.runFor(100);
     first.leave();
     for (const id of nodes.keys()) door.setCut(id, false);
-    town.judge(town.follow(town.worker({ mayBeKept: false })), ["row"]);
+    fixture.judge(fixture.follow(fixture.worker({ mayBeKept: false })), ["row"]);
   },
 };
 
@@ -483,52 +483,52 @@ const storm: Directed = {
   name: "origin-storm",
   rule: "I25 whatever dies, lags or is restored: no old row stays in the cache",
   script(stage) {
-    const town = new Town(stage);
+    const fixture = new OriginFixture(stage);
     const { random } = stage.cluster;
     const hasReplica = random.chance(0.3);
-    if (hasReplica) town.source = "replica";
-    town.database.replicaLagMs = hasReplica ? random.between(1, 200) : 0;
+    if (hasReplica) fixture.source = "replica";
+    fixture.database.replicaLagMs = hasReplica ? random.between(1, 200) : 0;
     const options = { hasReplica, mayBeKept: random.chance(0.8) };
     const keys = ["a", "b", "c"];
-    for (const key of keys) town.database.commit(key, stage.value());
-    let worker = town.worker(options);
-    let backup = town.database.backUp();
+    for (const key of keys) fixture.database.commit(key, stage.value());
+    let worker = fixture.worker(options);
+    let backup = fixture.database.backUp();
     for (let turn = 0; turn < 12; turn++) {
-      town.keepReading(random.pick(keys));
-      const free = town.database.snapshot().running.size === 0;
+      fixture.keepReading(random.pick(keys));
+      const free = fixture.database.snapshot().running.size === 0;
       if (free) {
         const [lateMs, others] = [random.pick([0, 0, 30, 200]), random.pick([0, 0, 0, 5000])];
-        town.database.commit(random.pick(keys), stage.value(), lateMs, others);
+        fixture.database.commit(random.pick(keys), stage.value(), lateMs, others);
       }
       // Replacing a table waits for the locks of those that still write it.
-      const isUnlocked = town.database.snapshot().running.size === 0;
+      const isUnlocked = fixture.database.snapshot().running.size === 0;
       if (isUnlocked && random.chance(0.1)) {
-        town.database.replaceTable(new Map(keys.map((key) => [key, stage.value()])));
+        fixture.database.replaceTable(new Map(keys.map((key) => [key, stage.value()])));
       }
       stage.runFor(random.float() * 120);
       const outcome = random.float();
       if (outcome < 0.15) {
         if (outcome < 0.1) worker.leave();
         else worker.disconnect();
-        worker = town.worker(options);
+        worker = fixture.worker(options);
       } else if (outcome < 0.25) {
         const node = random.pick(stage.others());
         if (node.running !== undefined) stage.kill(node);
         stage.runFor(random.float() * 100);
         node.boot();
-      } else if (outcome < 0.3) backup = town.database.backUp();
+      } else if (outcome < 0.3) backup = fixture.database.backUp();
       else if (outcome < 0.35) {
         const asNew = random.chance(0.5);
         // A lost commit is undetectable if no worker has ever received it.
         if (!asNew) stage.until("the end of the log", () => worker.isDone);
         worker.disconnect();
-        town.database.restore(backup, asNew);
-        if (asNew) worker = town.worker(options);
+        fixture.database.restore(backup, asNew);
+        if (asNew) worker = fixture.worker(options);
         else worker.connect();
       }
     }
-    town.stopReading();
-    town.judge(worker, keys);
+    fixture.stopReading();
+    fixture.judge(worker, keys);
     worker.disconnect();
   },
 };

@@ -72,7 +72,7 @@ describe("a client that switches to another node's stream", () => {
     expect(stateOf(router)).toBe("DRAINING");
     const behind = new Stream();
     router.learn(behind.next(before) ?? router.map, 0);
-    expect(stateOf(router), "older news is none").toBe("DRAINING");
+    expect(stateOf(router), "an older map is ignored").toBe("DRAINING");
     router.learn(behind.next(again) ?? router.map, 0);
     expect(stateOf(router)).toBe("ACTIVE");
     expect(router.map.mapVersion).toBe(again.map.mapVersion);
@@ -87,7 +87,7 @@ describe("a stream of changes", () => {
     cluster.set("DRAINING");
     const again = cluster.set("ACTIVE");
     expect(stream.next(again)?.mapVersion).toBe(again.map.mapVersion);
-    expect(stream.next(again), "and nothing twice").toBeUndefined();
+    expect(stream.next(again), "no update is sent twice").toBeUndefined();
   });
 
   it("carries the settings for unstorable and absent values", () => {

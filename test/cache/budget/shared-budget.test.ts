@@ -13,7 +13,7 @@ describe("shards with a common budget", () => {
     expect(world.has(3, "large")).toBe(true);
     const after = world.held();
     expect(after.bytes).toBeLessThanOrEqual(16 * mib);
-    expect(after.bytes, "no more leaves than must").toBeGreaterThan(15 * mib);
+    expect(after.bytes, "eviction is minimal").toBeGreaterThan(15 * mib);
   });
 
   it("lend unused budget to busy shards and reclaim it", () => {

@@ -85,7 +85,7 @@ describe("lru", () => {
     expect(primary.read("large")?.value).toHaveLength(100_000);
     put(primary, "after");
     expect(primary.read("large")).toBeDefined();
-    expect(primary.store.overflow(900), "the room is not made twice").toEqual([]);
+    expect(primary.store.overflow(900), "nothing more is evicted").toEqual([]);
   });
 
   it("reuses memory freed for a large write that was never retried", () => {
@@ -281,7 +281,7 @@ describe("a configuration change", () => {
     primary.configure({ version: 11, config: { eviction: "none", maxItems: 1 } });
     expect(primary.store.overflow(100)).toEqual([]);
     expect(primary.refusal(setRequest("a", "w".repeat(50)))).toContain("OUT_OF_MEMORY");
-    expect(primary.refusal(setRequest("a", "w")), "which takes no more than before").toBe("apply");
+    expect(primary.refusal(setRequest("a", "w")), "an overwrite of the same size").toBe("apply");
     primary.store.sweep(sequence(primary.last), 100);
     expect(primary.present(["a", "b"])).toEqual(["a", "b"]);
   });

@@ -100,7 +100,7 @@ class World {
   }
 }
 
-function checkWhole({ order, items, held }: World): void {
+function checkInvariants({ order, items, held }: World): void {
   order.checkInvariants();
   const before = items.text();
   const ranked = ranking(order);
@@ -139,7 +139,7 @@ describe("an eviction order", () => {
         const world = new World(policy);
         for (const one of all) {
           world.run(one);
-          checkWhole(world);
+          checkInvariants(world);
         }
       }),
       { numRuns: 20 },
@@ -156,12 +156,12 @@ describe("an eviction order", () => {
         const world = new World("lru");
         for (const one of all) {
           world.run(one);
-          checkWhole(world);
+          checkInvariants(world);
         }
         world.order.convert(Number.POSITIVE_INFINITY);
         world.order.convert(Number.POSITIVE_INFINITY);
         expect(world.order.converting).toBe(false);
-        checkWhole(world);
+        checkInvariants(world);
       }),
       { numRuns: 40 },
     );

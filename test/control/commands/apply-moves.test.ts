@@ -5,7 +5,7 @@ import type { OperationRecord } from "../../../src/control/state/operation.js";
 import { replicasOf } from "../../../src/model/shard-map.js";
 import { Machine, threeNodes } from "../machine.js";
 
-/** Shard 0 on n1 (primary) and n2, n3 and n4 free. */
+/** Shard 0 is on n1 (primary) and n2. Neither n3 nor n4 has a replica of it. */
 function servingCluster(): Machine {
   const machine = threeNodes(2).serve(0, "n1", "n2").serve(1, "n2", "n3");
   machine.register("n4");

@@ -70,29 +70,32 @@ describe("without the cache", () => {
     expect(probes).toEqual([false, true, false, true]);
     fallback.recordSuccess();
     expect(fallback.isOpen).toBe(false);
-    // A caller that had to wait for long need not wait again.
+    // A caller that has already waited a long time need not wait again.
     fallback.failed(0, 5000);
     expect(fallback.isOpen).toBe(true);
     let running = 0;
-    let most = 0;
+    let max = 0;
     const load = async () => {
-      most = Math.max(most, ++running);
+      max = Math.max(max, ++running);
       await delay(0);
       running--;
     };
     await Promise.all(Array.from({ length: 100 }, () => fallback.run(load, 10_000)));
-    expect([most, running]).toEqual([32, 0]);
+    expect([max, running]).toEqual([32, 0]);
   });
 
   it("waits for an unresponsive cache for the shorter of timeoutMs and hardTimeout", async () => {
     await using cluster = await FakeCluster.start({ nodes: 1 });
     const { endpoints } = cluster;
-    await using hasty = new CacheClient({ endpoints, timeoutMs: 200 });
-    await using patient = new CacheClient({ endpoints, timeoutMs: 60_000 });
+    await using shortTimeout = new CacheClient({ endpoints, timeoutMs: 200 });
+    await using longTimeout = new CacheClient({ endpoints, timeoutMs: 60_000 });
     for (const node of cluster.nodes) node.hung = true;
     const load = (client: CacheClient, hardTimeout: number) =>
       client.namespace("default", { codec: text }).getOrLoad("k", () => "v", { hardTimeout });
-    expect(await Promise.all([load(hasty, 60_000), load(patient, 200)])).toEqual(["v", "v"]);
+    expect(await Promise.all([load(shortTimeout, 60_000), load(longTimeout, 200)])).toEqual([
+      "v",
+      "v",
+    ]);
   });
 
   it("limits concurrent multi-key loads", async () => {
@@ -100,16 +103,16 @@ describe("without the cache", () => {
     cache.refuse("NO_PRIMARY");
     const one = items();
     let running = 0;
-    let most = 0;
+    let max = 0;
     const load = async (keys: readonly string[]) => {
-      most = Math.max(most, ++running);
+      max = Math.max(max, ++running);
       await delay(0);
       running--;
       return keys;
     };
     const calls = Array.from({ length: 100 }, (_, at) => one.getOrLoadMany([`${at}`], load));
     expect(await Promise.all(calls)).toHaveLength(100);
-    expect(most).toBe(32);
+    expect(max).toBe(32);
   });
 
   it("admits nested loads when their parents hold all permits", async () => {
@@ -125,12 +128,12 @@ describe("without the cache", () => {
   it("does not wait for the cache repeatedly, however short the callers' timeouts", async () => {
     const { cache, troubles, items } = fake();
     const one = items();
-    const hasty = { hardTimeout: 100 };
+    const shortTimeout = { hardTimeout: 100 };
     cache.refuse("INDETERMINATE");
-    for (let at = 0; at < 6; at++) await one.getOrLoad(`${at}`, () => "v", hasty);
+    for (let at = 0; at < 6; at++) await one.getOrLoad(`${at}`, () => "v", shortTimeout);
     expect(troubles).toHaveLength(6);
     cache.refuse("NO_PRIMARY");
-    for (let at = 0; at < 9; at++) await one.getOrLoad(`${at}`, () => "v", hasty);
+    for (let at = 0; at < 9; at++) await one.getOrLoad(`${at}`, () => "v", shortTimeout);
     // A timeout this short proves nothing, but a refused connection does.
     expect(troubles).toHaveLength(6 + 5);
   });
@@ -376,10 +379,11 @@ describe("a load", () => {
   });
 
   it("that never finishes does not keep the process alive", async () => {
-    const held = () => process.getActiveResourcesInfo().filter((one) => one === "Timeout").length;
-    const before = held();
+    const activeTimers = () =>
+      process.getActiveResourcesInfo().filter((one) => one === "Timeout").length;
+    const before = activeTimers();
     const stuck = withTimeout(20, () => new Promise<never>(() => {}));
-    expect(held()).toBe(before);
+    expect(activeTimers()).toBe(before);
     await expect(stuck).rejects.toMatchObject({ code: "DEADLINE_EXCEEDED" });
   });
 });
@@ -402,7 +406,7 @@ it("stores under the original key even if the key's buffer is modified", async (
   expect(values).toEqual(["v0", "v1"]);
   key.write("one");
   await items().invalidateKeys(["one"]);
-  // The loader runs after the key has changed: it must not load for another one.
+  // The key is mutated before the loader runs; the loader must still get the original.
   const late = items().getOrLoadMany([key], (keys) => keys.map((one) => `of ${one}`));
   key.write("two");
   expect(await late).toEqual(["of one"]);
@@ -434,9 +438,10 @@ describe("a loaded value", () => {
     const { cache, items } = users();
     const shared = ada();
     const load = vi.fn(() => shared);
-    const three = () => [1, 2, 3].map(() => items.getOrLoad("k", load, { ttl: 1000, grace: "1h" }));
-    changeEach(await Promise.all(three()));
-    changeEach(await Promise.all(three()));
+    const loadThrice = () =>
+      [1, 2, 3].map(() => items.getOrLoad("k", load, { ttl: 1000, grace: "1h" }));
+    changeEach(await Promise.all(loadThrice()));
+    changeEach(await Promise.all(loadThrice()));
     expect(load).toHaveBeenCalledTimes(1);
     expect(shared, "the loader's own object").toEqual(ada());
     changeEach(await items.getOrLoadMany(["k", "l", "k", "l"], (keys) => keys.map(() => shared)));
@@ -473,8 +478,8 @@ describe("a loaded value", () => {
     expect(load).toHaveBeenCalledTimes(1);
     cache.advance(1001);
     expect(await items.getOrLoad("k", ada, options)).toEqual(ada());
-    const careless = { ...options, tags: (user: User | null) => [(user as User).name] };
-    expect(await items.getOrLoadMany(["l"], () => [null], careless)).toEqual([null]);
+    const throwingTags = { ...options, tags: (user: User | null) => [(user as User).name] };
+    expect(await items.getOrLoadMany(["l"], () => [null], throwingTags)).toEqual([null]);
   });
 });
 
@@ -508,10 +513,10 @@ describe("a load of many keys", () => {
     const options = { ttl: 10, grace: "1h" } as const;
     await items().getOrLoadMany(["a"], () => ["old"], options);
     cache.advance(10);
-    const patient = { ...options, softTimeout: "1m" } as const;
+    const longTimeout = { ...options, softTimeout: "1m" } as const;
     const fails = () => Promise.reject(new Error("no database"));
-    expect(await items().getOrLoadMany(["a"], fails, patient)).toEqual(["old"]);
+    expect(await items().getOrLoadMany(["a"], fails, longTimeout)).toEqual(["old"]);
     expect(troubles).toEqual(["served-stale"]);
-    expect(await items().getOrLoadMany(["a"], async () => ["new"], patient)).toEqual(["new"]);
+    expect(await items().getOrLoadMany(["a"], async () => ["new"], longTimeout)).toEqual(["new"]);
   });
 });

@@ -25,9 +25,9 @@ it("spreads the loads of many clients over time, from the first moment on", () =
     for (let at = pace.take(0, 10_000); at !== undefined; at = pace.take(0, 10_000)) loads.push(at);
   }
   for (let second = 0; second < 10; second++) {
-    const begun = loads.filter((at) => Math.floor(at / 1000) === second).length;
-    expect(begun).toBeGreaterThan(200);
-    expect(begun).toBeLessThan(400);
+    const started = loads.filter((at) => Math.floor(at / 1000) === second).length;
+    expect(started).toBeGreaterThan(200);
+    expect(started).toBeLessThan(400);
   }
 });
 

@@ -72,7 +72,7 @@ describe("advice", () => {
     expect(adviceFor([pages, { ...users, curve }])).toEqual([]);
   });
 
-  it("takes only unused room from a namespace without a curve", () => {
+  it("takes only unused memory from a namespace without a curve", () => {
     const users = contender("users", 200, 800);
     const unread = { ...contender("unread", 1000, 1), curve: undefined };
     expect(adviceFor([unread, users])).toEqual([]);
@@ -151,9 +151,9 @@ describe("paced work", () => {
       return "done";
     }
     const ask = (request: string): unknown => {
-      let answer: unknown;
+      let response: unknown;
       const respond = (result: unknown): void => {
-        answer = result;
+        response = result;
       };
       world.timers.push(() => work.run(request, steps(), respond));
       for (let turn = world.timers.shift(); turn !== undefined; turn = world.timers.shift()) {
@@ -161,7 +161,7 @@ describe("paced work", () => {
         turn();
         world.longestMs = Math.max(world.longestMs, world.now - began);
       }
-      return answer;
+      return response;
     };
     return { world, ask };
   }
@@ -175,9 +175,9 @@ describe("paced work", () => {
 
   it("refuses a flood of distinct queries and recovers later", () => {
     const { world, ask } = pacedNode();
-    const answers = Array.from({ length: 100 }, (_, at) => ask(`question ${at}`));
-    expect(answers.filter((answer) => answer === "done").length).toBeLessThan(60);
-    expect(answers.at(-1)).toBeInstanceOf(CacheError);
+    const responses = Array.from({ length: 100 }, (_, at) => ask(`question ${at}`));
+    expect(responses.filter((response) => response === "done").length).toBeLessThan(60);
+    expect(responses.at(-1)).toBeInstanceOf(CacheError);
     world.now += 2 * minuteMs;
     expect(ask("later")).toBe("done");
   });
