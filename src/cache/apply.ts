@@ -199,7 +199,7 @@ function applyInvalidation(
   if (state.counts) namespace.counts.invalidations++;
   if (record.kind === "invalidate-tag") namespace.stamps.invalidateTag(record.tag, sequence, now);
   // ⚑ soft-is-noted
-  else namespace.soft.note(record.tag, { sequence, time: now });
+  else namespace.soft.record(record.tag, { sequence, time: now });
 }
 
 function applyLease(
@@ -296,7 +296,7 @@ function applyDirty(state: ShardState, record: DirtyRecord, context: ApplyContex
   endLoads(state, record, context.sequence);
   const { sequence, now } = context;
   state.put(namespace, record.key, dirtyContent(record, sequence), sequence, now);
-  state.dirty.note(namespace.id, dirtyRowOf(record, context));
+  state.dirty.record(namespace.id, dirtyRowOf(record, context));
 }
 
 /** Loads of the key that started earlier are now stale. */
@@ -336,7 +336,7 @@ function applyDelete(
   cause: RemovalCause | undefined,
 ): void {
   const item = presentItem(state, record.namespace, record.key);
-  if (item !== none) state.announce(item, cause, now);
+  if (item !== none) state.notifyRemoval(item, cause, now);
   // ⚑ dirty-survives-invalidation
   if (state.dirty.has(record.namespace, record.key))
     state.dirty.invalidate(record.namespace, record.key);

@@ -77,11 +77,11 @@ export function createCacheEngine(options: CacheEngineOptions = {}): CacheEngine
     setClusterVersion(version) {
       if (version === rules.clusterVersion) return;
       rules.clusterVersion = version;
-      for (const store of stores.values()) store.followRules();
+      for (const store of stores.values()) store.applyRules();
     },
     boundRenewals: (linkLagMs) => void Object.assign(rules, { linkLagMs }),
     listen: (listener) => void Object.assign(rules, { listener }),
-    get isCrowded() {
+    get needsEviction() {
       return memory.budgets.overBudget.size > 0;
     },
     finishEviction: () => memory.budgets.settle(),
@@ -98,9 +98,9 @@ export function createCacheEngine(options: CacheEngineOptions = {}): CacheEngine
     ...memoryControls(memory, stores),
     hasDeferred: () => memory.deferred.size > 0,
     writeDeferred: () => void memory.writeDeferred(),
-    tidy() {
+    maintain() {
       const [oldest] = waiting;
-      if (oldest === undefined) return memory.tidy();
+      if (oldest === undefined) return memory.maintain();
       if (oldest.moveSome(movedPerStep)) waiting.shift();
       return true;
     },

@@ -42,7 +42,7 @@ export class DirtyItems {
 
   constructor({ namespaces, fenced }: DirtyTables = noDirtyTables) {
     for (const { id, rows } of namespaces) {
-      for (const row of rows) this.note(id, { ...row, key: row.key.slice() });
+      for (const row of rows) this.record(id, { ...row, key: row.key.slice() });
     }
     for (const id of fenced) this.#fenced.add(id);
   }
@@ -88,7 +88,7 @@ export class DirtyItems {
   }
 
   /** Adds a row, or replaces the key's earlier row while keeping its position. */
-  note(id: NamespaceId, row: DirtyRow): void {
+  record(id: NamespaceId, row: DirtyRow): void {
     const rows = this.#namespaces.get(id) ?? { byKey: new Map(), bytes: 0 };
     const name = byteText(row.key);
     const before = rows.byKey.get(name);
@@ -101,13 +101,13 @@ export class DirtyItems {
   /** Marks a dirty item as invalidated. */
   invalidate(id: NamespaceId, key: Uint8Array): void {
     const row = this.get(id, key);
-    if (row !== undefined) this.note(id, { ...row, isKilled: true });
+    if (row !== undefined) this.record(id, { ...row, isKilled: true });
   }
 
   /** Changes the expiry of a dirty item. Returns false if it is not dirty. */
   touch(id: NamespaceId, key: Uint8Array, expiresAt: ShardTime): boolean {
     const row = this.get(id, key);
-    if (row !== undefined) this.note(id, { ...row, expiresAt });
+    if (row !== undefined) this.record(id, { ...row, expiresAt });
     return row !== undefined;
   }
 

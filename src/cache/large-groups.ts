@@ -63,7 +63,7 @@ export function mayDefer(
   const bytes = bytesOf(sets);
   if (changesIn(record) <= groupSlice.items && bytes <= groupSlice.bytes) return false;
   // Deferred items are not counted yet, and eviction cannot correct an excess here.
-  const isStrict = state.leads && namespace.mayRefuse;
+  const isStrict = state.isPrimary && namespace.mayRefuse;
   return !isStrict || (namespace.hasSpare(2 * bytes) && hasNodeRoom(state, namespace, bytes));
 }
 
@@ -123,7 +123,7 @@ export function deferGroup(state: ShardState, namespace: Namespace, group: Group
     state.pages.settle(state.last);
   };
   const { room } = state.items;
-  const isStrict = state.leads && namespace.mayRefuse;
+  const isStrict = state.isPrimary && namespace.mayRefuse;
   const uncounted = isStrict ? { namespace: namespace.id, bytes: bytesOf(group.sets) } : undefined;
   const deferred = new DeferredWrites(pending, { room, uncounted, isTagged, write, onDone });
   state.deferred = deferred;
@@ -154,7 +154,7 @@ function writerOf(
     if (item === none) return 0;
     if (one.kind === "touch") state.touch(namespace, item, one.expiresAt);
     else {
-      state.announce(item, undefined, now);
+      state.notifyRemoval(item, undefined, now);
       state.take(item, false);
     }
     return 0;

@@ -44,7 +44,7 @@ export class LoadLeases {
   }
 
   /** Whether another lease would replace one that is still valid. */
-  isCrowded(now: ShardTime): boolean {
+  isFull(now: ShardTime): boolean {
     if (this.#rows.size < this.#max) return false;
     for (const oldest of this.#rows.values()) return oldest.until > now;
     return false;

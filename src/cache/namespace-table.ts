@@ -44,7 +44,7 @@ export class NamespaceTable {
   /**
    * Whether the replica is primary, so that namespaces use the node's shared budgets and orders.
    */
-  #leads = false;
+  #isPrimary = false;
   #mayEvict = true;
   /** Caches the last lookup in `#used`, since consecutive requests usually share a namespace. */
   #recent: Namespace | undefined = undefined;
@@ -159,9 +159,9 @@ export class NamespaceTable {
   /** Adds a used namespace, replacing any with the same id. */
   add(namespace: Namespace): void {
     namespace.allow(this.#allowance);
-    namespace.lead(this.#leads, this.#mayEvict);
+    namespace.setPrimary(this.#isPrimary, this.#mayEvict);
     namespace.counts.invalidations = this.#idle.get(namespace.id)?.invalidations ?? 0;
-    if (this.#leads) namespace.moveTo(this.#budgets().of(namespace.id));
+    if (this.#isPrimary) namespace.moveTo(this.#budgets().of(namespace.id));
     this.#forgetIdle(namespace.id);
     this.#used.set(namespace.id, namespace);
     this.#recent = undefined;
@@ -172,15 +172,15 @@ export class NamespaceTable {
    * @param mayEvict false during a handover. Other shards then cannot evict a namespace's excess,
    * so it leaves the shared budget.
    */
-  lead(leads: boolean, mayEvict = true): void {
-    if (leads === this.#leads && mayEvict === this.#mayEvict) return;
+  setPrimary(leads: boolean, mayEvict = true): void {
+    if (leads === this.#isPrimary && mayEvict === this.#mayEvict) return;
     for (const id of leads ? [] : this.#idle.keys()) this.#countIdle(id, -1);
-    const begins = leads && !this.#leads;
-    this.#leads = leads;
+    const begins = leads && !this.#isPrimary;
+    this.#isPrimary = leads;
     this.#mayEvict = mayEvict;
     for (const id of begins ? this.#idle.keys() : []) this.#countIdle(id, 1);
     for (const used of this.#used.values()) {
-      used.lead(leads, mayEvict);
+      used.setPrimary(leads, mayEvict);
       if (!leads || (!mayEvict && used.fillsShare)) this.#leaveBudget(used);
       else if (used.droppedAt === 0) used.moveTo(this.#budgets().of(used.id));
     }
@@ -192,7 +192,7 @@ export class NamespaceTable {
   leaveBudgets(): void {
     for (const id of this.#idle.keys()) this.#countIdle(id, -1);
     for (const used of this.#used.values()) this.#leaveBudget(used);
-    this.#leads = false;
+    this.#isPrimary = false;
   }
 
   /** Drops a used namespace. Its items stay until they are freed. */
@@ -213,9 +213,9 @@ export class NamespaceTable {
   }
 
   clear(): void {
-    const leads = this.#leads;
+    const leads = this.#isPrimary;
     this.leaveBudgets();
-    this.#leads = leads;
+    this.#isPrimary = leads;
     this.#idle.clear();
     this.#used.clear();
     this.#recent = undefined;
@@ -277,7 +277,7 @@ export class NamespaceTable {
 
   /** Adds an unused namespace's share to the shared budget, or removes it with `sign` −1. */
   #countIdle(id: NamespaceId, sign: 1 | -1): void {
-    const idle = this.#leads ? this.#idle.get(id) : undefined;
+    const idle = this.#isPrimary ? this.#idle.get(id) : undefined;
     if (idle === undefined) return;
     const budget = this.#budgets().of(id);
     budget.count(shareOf(idle.view, this.#allowance), sign);

@@ -77,7 +77,7 @@ export class Namespace {
   /** False for explicitly chosen policies, which are applied exactly. */
   #maySample: boolean;
   #chance = 0;
-  #leads = false;
+  #isPrimary = false;
   #mayEvict = true;
   /** The estimated share of items awaiting transfer, as charged to the budget. */
   readonly #awaited = { bytes: 0, items: 0 };
@@ -165,7 +165,7 @@ export class Namespace {
   /** Applies a newer config. A change of policy keeps the items and their order. */
   configure(settings: NamespaceSettings): void {
     const { eviction } = settings.config;
-    this.budget.followLimits(limitsOf(this.config), limitsOf(settings.config));
+    this.budget.applyLimits(limitsOf(this.config), limitsOf(settings.config));
     this.order.configure(settings.version, eviction);
     this.#settings = this.#memory.views.shared({ id: this.id, ...settings });
     this.#maySample = sampledPolicies.has(eviction);
@@ -198,15 +198,15 @@ export class Namespace {
    * Sets whether its replica is the primary, so that its items may be in the node's order.
    * @param mayEvict whether it may log records, too
    */
-  lead(leads: boolean, mayEvict: boolean): void {
-    this.#leads = leads;
+  setPrimary(leads: boolean, mayEvict: boolean): void {
+    this.#isPrimary = leads;
     this.#mayEvict = mayEvict;
     this.#updateOrder();
   }
 
   #updateOrder(): void {
     const { order } = this;
-    const shares = this.#leads;
+    const shares = this.#isPrimary;
     if (order.shares && !shares && order.shared > 0) this.#memory.withdrawAll(this.owner);
     order.setRole(shares, this.budget.isShared && this.#mayEvict);
   }
@@ -329,7 +329,7 @@ export class Namespace {
     this.counts.hits++;
     this.#items.recordRead(item);
     const bytes = this.#items.bytes(item);
-    this.#memory.reads.note(this.host.shard, hash, bytes);
+    this.#memory.reads.record(this.host.shard, hash, bytes);
     this.#memory.heat.read(this, hash, bytes);
     this.budget.usedAt = this.#memory.budgets.grown;
     this.budget.hitAt = this.#memory.heat.now;
@@ -407,7 +407,7 @@ export class Namespace {
   }
 
   /** Whether eviction is needed to meet a budget or fit a waiting write. */
-  isCrowded(): boolean {
+  needsEviction(): boolean {
     const { bytes, items } = this.budget.surplus(this.config.maxItems > 0);
     return this.evicts && (bytes > 0 || items > 0);
   }

@@ -59,7 +59,7 @@ const tagStampBytes = 14;
 /** Tags that every shard may remember, however little memory there is. */
 const tagsMin = 256;
 
-/** The approximate number of slots that one step of {@link NodeMemory.tidy} moves or frees. */
+/** The approximate number of slots that one step of {@link NodeMemory.maintain} moves or frees. */
 const slotsPerStep = 64;
 /** Slots compacted per step when a write needs memory, which is enough to empty most pages. */
 const slotsPerForcedStep = 2048;
@@ -260,7 +260,7 @@ export class NodeMemory {
     return true;
   }
 
-  /** Takes over all items of a dropped store. {@link tidy} frees them later. */
+  /** Takes over all items of a dropped store. {@link maintain} frees them later. */
   retire(index: HashIndex, owners: readonly number[]): void {
     for (const number of owners) this.#owners[number]?.order?.retire();
     this.#leaving.delete(index);
@@ -273,7 +273,7 @@ export class NodeMemory {
    * node's orders, frees those of dropped stores, then compacts memory so that it can be returned.
    * Returns false if there is nothing to do.
    */
-  tidy(): boolean {
+  maintain(): boolean {
     this.layout.room.release();
     if (this.#leaving.size > 0) return this.#withdrawSome();
     const dropped = this.#dropped[0];

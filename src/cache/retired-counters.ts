@@ -12,7 +12,7 @@ export class RetiredCounters {
   readonly #byNamespace = new Map<NamespaceId, Map<ShardId, NamespaceStats>>();
 
   /** Adds the counters of a replica that is about to be emptied, but not its contents. */
-  note(shard: ShardId, stats: readonly NamespaceStats[]): void {
+  record(shard: ShardId, stats: readonly NamespaceStats[]): void {
     for (const one of stats) {
       const { namespace, name } = one;
       const counted = { ...one, items: 0, bytes: 0, shareBytes: 0 };

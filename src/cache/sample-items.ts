@@ -189,5 +189,5 @@ function useOf(
     state.isLive(namespace, item, now) || staleness(state, namespace, item, now) !== "miss";
   if (!isUseful) return "dead";
   if (state.items.wasRead(item)) return "read";
-  return state.items.version(item) > state.ledSince ? "unread" : "unobserved";
+  return state.items.version(item) > state.primarySince ? "unread" : "unobserved";
 }

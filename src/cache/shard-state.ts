@@ -13,7 +13,7 @@ import { isPageKey } from "../model/page-key.js";
 import type { PlainItem } from "../model/plain-item.js";
 import { type RemovalCause, walkEnd } from "../model/shard-store.js";
 import { slotOf } from "../model/slot.js";
-import { BudgetWatchlist } from "./budget/suspects.js";
+import { BudgetWatchlist } from "./budget/watchlist.js";
 import { DedupeTable } from "./dedupe.js";
 import type { DeferredWrites } from "./deferred-writes.js";
 import { DirtyItems } from "./dirty-items.js";
@@ -37,7 +37,7 @@ import { TagStamps } from "./tags/tag-stamps.js";
 import { WriteTimes } from "./write-times.js";
 
 /** The first cluster version in which a shard may exceed its share. */
-const commonBudgetsSince = 3;
+const sharedBudgetsSince = 3;
 
 /** Items awaiting transfer after a split or merge; see waiting-items.ts. */
 export type ItemSupply = {
@@ -46,7 +46,7 @@ export type ItemSupply = {
     name: { readonly namespace: NamespaceId; readonly key: Uint8Array; readonly hash: number },
   ): Handle;
   claimFrom(hash: number): number;
-  bringColdest(
+  moveColdest(
     child: ShardState,
     id: NamespaceId,
     need: { readonly bytes: number; readonly items: number },
@@ -102,13 +102,13 @@ export class ShardState {
   /**
    * Whether this replica is the primary, so that its items count against the node's shared budgets.
    */
-  leads = false;
+  isPrimary = false;
   /** On a primary, the memory account for each node with a replica. The local node is last. */
   accounts: readonly RoomAccount[] = noAccounts;
   /** Whether the shard is being handed over, so that no record may follow. */
   isReleased = false;
   /** The last record before this replica became primary and began to serve reads. */
-  ledSince = 0 as Sequence;
+  primarySince = 0 as Sequence;
   /** All items invalidated at or below this sequence have been freed. */
   sweptTo = Number.POSITIVE_INFINITY;
   /** History inherited from the shards that were merged into this one. */
@@ -280,7 +280,7 @@ export class ShardState {
     writtenAt: ShardTime,
   ): void {
     this.skips.written(namespace, fields.tags);
-    this.#timesOf(version, key).note(version, writtenAt);
+    this.#timesOf(version, key).record(version, writtenAt);
     const hash = hash32(key, namespace.seed);
     const present = this.find(namespace, key, hash);
     if (present === none) {
@@ -289,7 +289,7 @@ export class ShardState {
       namespace.order.insert(item, this.hasEvaluated);
       namespace.sampler?.written(namespace, hash, item, writtenAt);
     } else {
-      this.announce(present, undefined, writtenAt);
+      this.notifyRemoval(present, undefined, writtenAt);
       const item = this.#replace(namespace, present, key, hash, fields, version);
       if (this.isPage(namespace, item)) return;
       namespace.recordUse(item);
@@ -302,9 +302,9 @@ export class ShardState {
   overwrite(namespace: Namespace, present: Handle, plain: PlainItem): void {
     const { items } = this;
     const { sequence, time, expiresAt } = plain;
-    this.#timesOf(sequence, present).note(sequence, time);
+    this.#timesOf(sequence, present).record(sequence, time);
     const hasExpiry = items.expiresAt(present) !== 0;
-    if (hasExpiry) this.announce(present, undefined, time);
+    if (hasExpiry) this.notifyRemoval(present, undefined, time);
     items.overwriteSame(present, plain);
     if (hasExpiry !== (expiresAt !== 0))
       this.#countPersistent(namespace, (hasExpiry ? 1 : -1) * items.bytes(present));
@@ -321,7 +321,7 @@ export class ShardState {
   seed(namespace: Namespace, { item: plain, rare, writtenAt, frequency }: ItemCursor): void {
     const { key, sequence: version } = plain;
     const fields = rare === undefined ? plain : { value: plain.value, stamp: plain.stamp, ...rare };
-    this.#timesOf(version, key).note(version, writtenAt);
+    this.#timesOf(version, key).record(version, writtenAt);
     const hash = hash32(key, namespace.seed);
     const present = this.find(namespace, key, hash);
     if (present === none) {
@@ -380,7 +380,7 @@ export class ShardState {
       const ageMs = Math.max(0, now - this.writtenAt(item));
       namespace.countEviction(ageMs, this.isLive(namespace, item, now));
     }
-    this.announce(item, "evicted", now);
+    this.notifyRemoval(item, "evicted", now);
     this.take(item, true);
   }
 
@@ -389,9 +389,9 @@ export class ShardState {
    * expired, whatever the cause.
    * @param cause undefined means that a live item is dropped silently
    */
-  announce(item: Handle, cause: RemovalCause | undefined, now: ShardTime): void {
+  notifyRemoval(item: Handle, cause: RemovalCause | undefined, now: ShardTime): void {
     const { listener } = this.rules;
-    if (listener === undefined || !this.leads) return;
+    if (listener === undefined || !this.isPrimary) return;
     const expiresAt = this.items.expiresAt(item);
     const reason = expiresAt !== 0 && expiresAt <= now ? "expired" : cause;
     if (reason === undefined || expiresAt === neverFresh) return;
@@ -432,7 +432,7 @@ export class ShardState {
     else to.own(namespace);
     const version = this.items.version(item);
     const writtenAt = (this.writtenAt(item) + (retimed?.behindMs ?? 0)) as ShardTime;
-    to.#timesOf(version, item).note(version, writtenAt);
+    to.#timesOf(version, item).record(version, writtenAt);
     if (!isPage) from.order.transfer(item, namespace.order);
     // The item stays on the same nodes, whichever shard has it.
     const [accounts, theirs] = [this.accounts, to.accounts];
@@ -533,10 +533,10 @@ export class ShardState {
    * replicas evict nothing.
    */
   chooseBudgets(): void {
-    const leads = this.leads && this.rules.clusterVersion >= commonBudgetsSince;
+    const leads = this.isPrimary && this.rules.clusterVersion >= sharedBudgetsSince;
     // ⚑ released-gives-no-items
     const mayEvict = !this.isReleased;
-    this.namespaces.lead(leads, mayEvict);
+    this.namespaces.setPrimary(leads, mayEvict);
     this.watchlist.addAll();
   }
 

@@ -214,13 +214,13 @@ export class CacheShardStore implements ShardStore {
     key: Uint8Array,
     now: ShardTime,
     out: ReadResult,
-    takesStale: boolean,
+    acceptsStale: boolean,
   ): "stale" | "negative" | "miss" {
     const namespace = this.#state.namespace(id);
     if (namespace === undefined) return "miss";
     const item = this.#state.find(namespace, key);
     const freshness = staleness(this.#state, namespace, item, now);
-    if (freshness === "miss" || (freshness === "stale" && !takesStale)) return "miss";
+    if (freshness === "miss" || (freshness === "stale" && !acceptsStale)) return "miss";
     namespace.counts.misses--;
     namespace.counts[freshness]++;
     namespace.order.hit(item);
@@ -248,7 +248,7 @@ export class CacheShardStore implements ShardStore {
     const all = Math.max(namespace?.stamps.allLoads ?? 0, namespace?.soft.all ?? 0);
     // ⚑ void-load-lease-is-free
     if (lease !== undefined && lease.until > now && lease.stamp >= all) return { kind: "taken" };
-    if (lease === undefined && leases.isCrowded(now)) return { kind: "crowded" };
+    if (lease === undefined && leases.isFull(now)) return { kind: "crowded" };
     const until = (now + leaseMs) as ShardTime;
     return { kind: "free", record: { kind: "lease", hash, from: now, until } };
   }
@@ -291,7 +291,7 @@ export class CacheShardStore implements ShardStore {
         // A new generation invalidates the current items; a new policy does not.
         const namespace = this.#state.used(record.namespace);
         const isNewGeneration = namespace?.stamps.all === sequence;
-        if (isNewGeneration && namespace.heldItems() > 0) this.#sweeper.note(sequence);
+        if (isNewGeneration && namespace.heldItems() > 0) this.#sweeper.record(sequence);
         break;
       }
       case "drop":
@@ -300,7 +300,7 @@ export class CacheShardStore implements ShardStore {
       case "link-gap":
       case "tag-floor":
       case "fence":
-        this.#sweeper.note(sequence);
+        this.#sweeper.record(sequence);
         break;
       default:
     }
@@ -451,7 +451,7 @@ export class CacheShardStore implements ShardStore {
     const steps = sampleItems(state, request);
     // After a split or a full catch-up, this state no longer knows which tags were invalidated. It
     // would mark invalidated items as survivors.
-    while (this.#state === state && state.leads) {
+    while (this.#state === state && state.isPrimary) {
       const step = steps.next();
       if (step.done === true) return step.value;
       yield;
@@ -513,15 +513,15 @@ export class CacheShardStore implements ShardStore {
   setPrimary(leads: boolean, isReleased = false): void {
     const state = this.#state;
     state.counts = leads;
-    if (leads === state.leads && isReleased === state.isReleased) return;
-    if (leads !== state.leads) state.ledSince = state.last;
-    state.leads = leads;
+    if (leads === state.isPrimary && isReleased === state.isReleased) return;
+    if (leads !== state.isPrimary) state.primarySince = state.last;
+    state.isPrimary = leads;
     state.isReleased = isReleased;
     state.chooseBudgets();
   }
 
   /** Call this when the cluster version changes. */
-  followRules(): void {
+  applyRules(): void {
     this.#state.chooseBudgets();
   }
 
@@ -554,7 +554,7 @@ export class CacheShardStore implements ShardStore {
 
   clear(): void {
     this.#dropAside();
-    this.#past.note(this.shard, this.stats());
+    this.#past.record(this.shard, this.stats());
     this.#state.clear();
     this.#sweeper.restart();
   }
@@ -577,10 +577,10 @@ export class CacheShardStore implements ShardStore {
       // ⚑ halves-know-dirty-items
       store.#state.dirty = left.dirty.within(slots);
       store.#state.counts = left.counts;
-      store.#state.leads = left.leads;
+      store.#state.isPrimary = left.isPrimary;
       store.#state.accounts = left.accounts;
       store.#state.isReleased = left.isReleased;
-      store.#state.ledSince = left.ledSince;
+      store.#state.primarySince = left.primarySince;
       store.#sweeper.restart();
     }
     // The new shards check unmigrated items against their own tag stamps.
@@ -608,12 +608,12 @@ export class CacheShardStore implements ShardStore {
     this.#state.deferred?.finish();
     const left = this.#state;
     while (left.waitingItems?.moveSome(Number.POSITIVE_INFINITY) === false);
-    this.#past.note(this.shard, this.stats());
+    this.#past.record(this.shard, this.stats());
     left.namespaces.leaveBudgets();
     left.skips.reset();
     this.#state = new ShardState(left);
     this.#state.counts = left.counts;
-    this.#state.leads = left.leads;
+    this.#state.isPrimary = left.isPrimary;
     this.#sweeper = new Sweeper(this.#state);
     return left;
   }
@@ -649,7 +649,7 @@ export class CacheShardStore implements ShardStore {
     if (this.#state.floors.areNeeded) return;
     const { tags, memory, limits, index, namespaces } = this.#state;
     const tagsMax = Math.min(limits.tagsRememberedMax, memory.tagsMax);
-    const through = tags.leaving(limits.tagsRememberedMax, memory.tagsMax);
+    const through = tags.discardable(limits.tagsRememberedMax, memory.tagsMax);
     if (through === 0) return;
     // Without the stamp, an invalidated item would be revived.
     if (this.#sweeper.clearedTo >= through) {

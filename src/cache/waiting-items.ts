@@ -89,7 +89,7 @@ export class WaitingItems implements ItemSupply {
   }
 
   /** Moves the coldest items outside the node's order, until the shard has received this much. */
-  bringColdest(
+  moveColdest(
     successor: ShardState,
     id: NamespaceId,
     need: { readonly bytes: number; readonly items: number },

@@ -20,7 +20,7 @@ export class WriteTimes {
   #count = 0;
 
   /** Records the write time of a sequence. */
-  note(sequence: Sequence, time: ShardTime): void {
+  record(sequence: Sequence, time: ShardTime): void {
     const whole = Math.floor(time);
     const last = this.#count - 1;
     const at = last < 0 || sequence >= this.#sequences[last]! ? last : this.#find(sequence);

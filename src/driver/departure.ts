@@ -41,14 +41,14 @@ export function depart(options: DepartureOptions, timeouts: Timeouts, done: () =
   const { role, leader } = raft.status();
   const nodes = [...state().nodes.values()];
   const isVoter = leader !== undefined && isVoteNeeded(options);
-  const isAlone = !nodes.some(
+  const isOnlyNode = !nodes.some(
     (node) => node.id !== self && node.state === "ACTIVE" && holdsItems(node),
   );
   const isLast =
     leader !== undefined && state().shards.some((shard) => isLastReplica(shard, self, state()));
   // ⚑ last-copy-stays
   const deadline = isLast ? timeouts.untilCopied : timeouts.until;
-  const isFree = (!isNeeded && !isVoter && role !== "leader") || isAlone;
+  const isFree = (!isNeeded && !isVoter && role !== "leader") || isOnlyNode;
   // ⚑ leave-after-hand-over
   if ((isFree && !isAnnouncing(options, leader)) || now >= deadline) {
     done();

@@ -26,7 +26,7 @@ export class IndirectProbeDriver {
   }
 
   /** Identifies this process. */
-  present(reply: (payload: Uint8Array) => void): void {
+  identify(reply: (payload: Uint8Array) => void): void {
     reply(presence.encode({ incarnation: this.#options.self.incarnation }));
   }
 
@@ -34,19 +34,19 @@ export class IndirectProbeDriver {
   respond(leader: NodeId, query: IndirectProbeQuery, now: Instant): void {
     const { self, calls, send } = this.#options;
     const { term, round, withinMs, nodes } = query;
-    const heard: Member[] = [self];
+    const reached: Member[] = [self];
     const others = nodes.filter((node) => node !== self.node);
     let open = others.length;
     const notify = (): void => {
       const { incarnation } = self;
-      send(leader, { kind: "hearing-answer", term, round, incarnation, heard });
+      send(leader, { kind: "hearing-answer", term, round, incarnation, heard: reached });
     };
     if (open === 0) notify();
     const deadline = after(now, withinMs);
     for (const to of others) {
       const { decode } = presence;
       calls.call({ to, method: "present", payload: nothing, deadline, decode }, (outcome) => {
-        if (outcome.kind === "answered") heard.push({ node: to, ...outcome.answer });
+        if (outcome.kind === "answered") reached.push({ node: to, ...outcome.answer });
         if (--open === 0) notify();
       });
     }

@@ -30,7 +30,7 @@ export type LeaseDriverOptions = {
   readonly shards: () => ShardTable;
   readonly origins: Origins;
   readonly leader: () => NodeId | undefined;
-  readonly isSilent: (now: Instant) => boolean;
+  readonly isMuted: (now: Instant) => boolean;
   readonly raftTerm: () => Term;
   readonly send: (to: NodeId, message: LeaseMessage) => void;
 };
@@ -154,9 +154,9 @@ export class LeaseDriver {
   }
 
   /** Relinquishes all local leases, so that the remaining shards fail over immediately. */
-  giveUp(): void {
-    this.#holder.giveUp();
-    this.beat(this.#options.clock.now());
+  relinquish(): void {
+    this.#holder.relinquish();
+    this.sendHeartbeat(this.#options.clock.now());
   }
 
   /** When the next heartbeat is due. */
@@ -168,11 +168,11 @@ export class LeaseDriver {
   tick(now: Instant, lateMs: Duration): void {
     this.#lagMs = Math.max(this.#lagMs, lateMs);
     this.#logServingChange(now);
-    this.beat(now, earlyMs);
+    this.sendHeartbeat(now, earlyMs);
   }
 
   /** Sends a heartbeat if one is due within `soonMs` and there is a leader. */
-  beat(now: Instant, soonMs: Duration = 0): void {
+  sendHeartbeat(now: Instant, soonMs: Duration = 0): void {
     const leader = this.#options.leader();
     if (leader === undefined || !this.#holder.heartbeatDue(after(now, soonMs))) return;
     const state = this.#options.state();
@@ -202,7 +202,7 @@ export class LeaseDriver {
     }
     this.#lagMs = 0;
     // ⚑ hung-disk-ends-the-lease
-    if (this.#options.isSilent(now)) return;
+    if (this.#options.isMuted(now)) return;
     this.#options.send(leader, heartbeat);
   }
 

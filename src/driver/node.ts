@@ -47,7 +47,7 @@ import type { ShardTable } from "./shard/shard-table.js";
 import { type TickDepth, Ticker } from "./ticker.js";
 
 /** The fraction of an admin command's timeout after which it is rejected if there is no leader. */
-const leaderWaitShare = 0.5;
+const leaderWaitRatio = 0.5;
 /** How long a node keeps trying to report a deposed primary's lost records. */
 const lossReportMs = 60_000;
 
@@ -110,7 +110,7 @@ export class NodeDriver {
       logger,
       metrics,
       compaction: options.compaction,
-      isSilent: () => this.#duplicates.isSuspected,
+      isMuted: () => this.#duplicates.isSuspected,
       onRole: (role) => this.#changeRole(role),
       wake: () => this.#schedule(),
       onFatal,
@@ -195,12 +195,12 @@ export class NodeDriver {
   #listen(): void {
     this.calls.serve("age", (call) => this.#process?.ages.onRequest(call));
     this.calls.serve("end-load", (call) => this.#process?.loadEnds.onLoadEnded(call));
-    this.calls.serve("present", ({ reply }) => this.#process?.probe.present(reply));
-    this.machine.listen((state, before) => this.#stateMoved(state, before));
+    this.calls.serve("present", ({ reply }) => this.#process?.probe.identify(reply));
+    this.machine.listen((state, before) => this.#onApplied(state, before));
     this.options.ports.transport.onMessage((from, message, process) => {
       // Before bootstrap, a node accepts messages only from peers that it has dialed (R10).
-      const isHeard = !this.#isBootstrappingWith(from) || this.#duplicates.isReached(from, process);
-      if (isHeard) this.#receive(from, message);
+      const isKnown = !this.#isBootstrappingWith(from) || this.#duplicates.isReached(from, process);
+      if (isKnown) this.#receive(from, message);
     });
   }
 
@@ -252,7 +252,7 @@ export class NodeDriver {
     const parts = { self: this.self, raft: this.#raft, clock, timers };
     depart({ ...parts, state: () => this.state, wake: () => this.#wake() }, timeouts, () => {
       // Shards that were not handed over fail over now, instead of after a lease.
-      if (this.servingShards().length > 0) this.#process?.leases.giveUp();
+      if (this.servingShards().length > 0) this.#process?.leases.relinquish();
       done();
     });
   }
@@ -427,7 +427,7 @@ export class NodeDriver {
     const { requestId, deadline, by } = options;
     const basisIndex = options.basisIndex ?? this.machine.state.appliedIndex;
     const now = this.options.ports.clock.now();
-    const leaderBy = after(now, (deadline - now) * leaderWaitShare);
+    const leaderBy = after(now, (deadline - now) * leaderWaitRatio);
     this.#submitter.submit({ command, requestId, by, basisIndex, deadline, leaderBy }, done);
   }
 
@@ -452,7 +452,7 @@ export class NodeDriver {
     if (depth === "tend") this.#leaderDriver.maintain(now);
     this.#raftDriver.tick(now);
     this.hotKeys.tick(now);
-    if (depth === "beat") this.#process?.shards.pass(now);
+    if (depth === "beat") this.#process?.shards.skipTicks(now);
     else this.#tickAll(now, lateMs, depth);
     this.#scheduled = isScheduled;
     if (!isScheduled) this.#settle();
@@ -507,7 +507,7 @@ export class NodeDriver {
     if (!this.#hasActivity && this.#ticker.pace === "quiet") return false;
     this.#hasActivity = false;
     this.#process?.shards.settle();
-    this.#process?.leases.beat(now);
+    this.#process?.leases.sendHeartbeat(now);
     for (const listener of this.#progressListeners) listener();
     this.#process?.shards.settle();
     this.#process?.ages.respond();
@@ -630,7 +630,7 @@ export class NodeDriver {
     });
   }
 
-  #stateMoved(state: ControlState, before: ControlState): void {
+  #onApplied(state: ControlState, before: ControlState): void {
     const now = this.options.ports.clock.now();
     this.#ticker.scheduleMaintenance();
     this.#directory.update(state);
@@ -681,7 +681,7 @@ export class NodeDriver {
     const { clock, identity } = this.options.ports;
     const basisIndex = this.machine.state.appliedIndex;
     if (!retry) {
-      this.#submitter.offer(command, basisIndex);
+      this.#submitter.submitOnce(command, basisIndex);
       return;
     }
     const deadline = after(clock.now(), lossReportMs);

@@ -17,7 +17,7 @@ const idleSince = 3;
 /** How long an idle node's heartbeat waits to be sent with a response to the leader. */
 const piggybackMs = 50;
 /** A process at this utilization does not count as idle, even if nothing changes. */
-const quietShareMax = 0.05;
+const idleUtilizationMax = 0.05;
 
 /** Returns "again" if it has pending work, so that the node must not become quiet. */
 export type TickListener = (now: Instant, lateMs: Duration) => unknown;
@@ -86,7 +86,7 @@ export class Pacing {
     if (process?.shards.isIdle !== true || leaving || leader === undefined) return "busy";
     if (state.underWay.size > 0 || calls.isAwaited) return "busy";
     for (const isWaiting of this.#waiters) if (isWaiting()) return "busy";
-    const isUsed = this.#isWatched || hotKeys.busy > quietShareMax || process.ages.isUsed(now);
+    const isUsed = this.#isWatched || hotKeys.busy > idleUtilizationMax || process.ages.isUsed(now);
     // Origin permits are piggybacked on heartbeats and confirmations, which then must not be
     // delayed.
     const mayWait = this.#mayBeQuiet && process.leases.wasHeld && !process.origins.areBudgeted;

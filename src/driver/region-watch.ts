@@ -8,7 +8,7 @@ import type { NodeId } from "../model/ids.js";
 import type { Logger } from "../ports/logger.js";
 
 /** The minimum time without messages after which another region counts as unreachable. */
-const silentMsMin = 600;
+const unreachableMsMin = 600;
 /** A tick delay of at least this many milliseconds is not counted against peers. */
 const lateMsMin = 75;
 
@@ -24,7 +24,7 @@ export class RegionWatch {
   /** The nodes in other regions that are polled regularly. */
   #requested: ReadonlySet<NodeId> = new Set();
   /** When each node was first polled since its last response; absent if it has responded since. */
-  readonly #silentSince = new Map<NodeId, Instant>();
+  readonly #unansweredSince = new Map<NodeId, Instant>();
   /** Whether another region has ever responded: at first there may be no cluster yet. */
   #hasContact = false;
   #isCutOff = false;
@@ -57,37 +57,40 @@ export class RegionWatch {
   /** Records that these nodes are being polled. */
   recordPolls(nodes: Iterable<NodeId>, now: Instant): void {
     this.#requested = new Set([...nodes].filter((node) => this.isRemote(node)));
-    for (const node of this.#silentSince.keys())
-      if (!this.#requested.has(node)) this.#silentSince.delete(node);
+    for (const node of this.#unansweredSince.keys())
+      if (!this.#requested.has(node)) this.#unansweredSince.delete(node);
     for (const node of this.#requested)
-      if (!this.#silentSince.has(node)) this.#silentSince.set(node, now);
+      if (!this.#unansweredSince.has(node)) this.#unansweredSince.set(node, now);
   }
 
   /** Any message from a node proves that it is reachable. */
   recordContact(node: NodeId): void {
-    if (this.#silentSince.size > 0 && this.#silentSince.delete(node)) this.#hasContact = true;
+    if (this.#unansweredSince.size > 0 && this.#unansweredSince.delete(node))
+      this.#hasContact = true;
   }
 
   /** @param lateMs how late this tick is */
   tick(now: Instant, lateMs: Duration): void {
     if (lateMs > lateMsMin) {
       // Responses may be waiting to be read.
-      for (const [node, since] of this.#silentSince)
-        this.#silentSince.set(node, after(since, lateMs));
+      for (const [node, since] of this.#unansweredSince)
+        this.#unansweredSince.set(node, after(since, lateMs));
     }
     const before = this.#isCutOff;
     // ⚑ silence-is-a-cut
-    this.#isCutOff = this.#areOtherRegionsSilent(now) && !this.#hasLocalMajority();
+    this.#isCutOff = this.#areOtherRegionsDown(now) && !this.#hasLocalMajority();
     if (this.#isCutOff === before) return;
     const { logger } = this.#options;
     if (before) logger.info("region partition healed");
     else logger.warn("region is partitioned from all others; rejecting writes");
   }
 
-  #areOtherRegionsSilent(now: Instant): boolean {
+  #areOtherRegionsDown(now: Instant): boolean {
     if (!this.#hasContact || this.#options.state().settings.home === "") return false;
-    if (this.#requested.size === 0 || this.#silentSince.size < this.#requested.size) return false;
-    for (const since of this.#silentSince.values()) if (now - since < silentMsMin) return false;
+    if (this.#requested.size === 0 || this.#unansweredSince.size < this.#requested.size)
+      return false;
+    for (const since of this.#unansweredSince.values())
+      if (now - since < unreachableMsMin) return false;
     return true;
   }
 

@@ -85,7 +85,7 @@ export function openProcess(member: Member, node: ProcessEnvironment): Registere
   });
   node.disk.journals = shards.journals;
   const leases: LeaseDriver = new LeaseDriver({
-    isSilent: (now) => node.disk.withholdsHeartbeats(state(), member, now),
+    isMuted: (now) => node.disk.withholdsHeartbeats(state(), member, now),
     self: member,
     clock,
     logger,

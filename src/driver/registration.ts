@@ -34,7 +34,7 @@ export class Registration {
   readonly #votes: () => boolean;
   readonly #knowsLeader: () => boolean;
   /** When a leader was last known, or last searched for. */
-  #ledAt: Instant = longAgo;
+  #leaderAt: Instant = longAgo;
   /** When this process lost track of the leader; undefined while a leader is known. */
   #aloneSince: Instant | undefined;
   /** The random id of this process, and the number of times that it has registered anew. */
@@ -106,9 +106,9 @@ export class Registration {
     const state = this.#machine.state;
     const { self: own, onFatal } = this.#options;
     const isLed = this.#knowsLeader();
-    if (isLed) this.#ledAt = now;
+    if (isLed) this.#leaderAt = now;
     this.#aloneSince = isLed ? undefined : (this.#aloneSince ?? now);
-    const isForgotten = now >= after(this.#ledAt, silenceMs);
+    const isForgotten = now >= after(this.#leaderAt, silenceMs);
     const record = state.nodes.get(own.id);
     if (record?.state === "GONE" && record.bootId === this.#bootId && !isForgotten) {
       // The leader first replaces this node's vote. Until then, a quorum may need it.
@@ -132,7 +132,7 @@ export class Registration {
     if ((voter && state.clusterId === undefined) || now < this.#busyUntil) return;
     // ⚑ removal-is-heard
     if (this.incarnation(state) !== undefined && !isForgotten) return;
-    this.#ledAt = now;
+    this.#leaderAt = now;
     this.#busyUntil = after(now, attemptMs);
     const { self, address, httpAddress, region, zone, memoryBytes } = this.#options;
     const submission = {

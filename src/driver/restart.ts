@@ -84,7 +84,7 @@ export class Restart {
       (shard) => shards.openAwaited(shard),
       (store, replica) => {
         if (replica.isPartial) partial++;
-        shards.restore(store, aged(replica, downtimeMs), clock.now());
+        shards.restore(store, withDowntime(replica, downtimeMs), clock.now());
       },
       (shard) => shards.isReading(shard),
     );
@@ -247,7 +247,7 @@ export class Restart {
  * Advances a restored replica's clock by the downtime. If that is unknown, everything with a TTL
  * expires.
  */
-function aged(replica: RestoredReplica, downtimeMs: number): RestoredReplica {
+function withDowntime(replica: RestoredReplica, downtimeMs: number): RestoredReplica {
   const passed = downtimeMs < 0 ? limits.ttlMsMax : downtimeMs;
   const time = (replica.time + passed) as ShardTime;
   return { ...replica, time, outageMs: (replica.outageMs ?? 0) + passed };

@@ -48,7 +48,7 @@ export async function exportCluster(cache: CacheClient, target: RdbExport): Prom
       deadline = undefined;
     }
     engine.drop(scratch);
-    while (engine.tidy());
+    while (engine.maintain());
   }
 }
 

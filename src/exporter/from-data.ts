@@ -167,7 +167,7 @@ export class DataExport {
     if (this.#metadata === undefined) this.#declareFrom(image);
     await target.add(image);
     this.#engine.drop(image.store.shard);
-    while (this.#engine.tidy());
+    while (this.#engine.maintain());
     this.#open = withoutRange(this.#open, image.slots);
     this.#slotsDone += image.slots.hi + 1 - image.slots.lo;
     target.options.onProgress(this.#slotsDone, target.keys);

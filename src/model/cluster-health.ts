@@ -8,7 +8,7 @@ import {
   journalProblem,
   setAsideNotices,
 } from "./disk-health.js";
-import { decisiveDomain, type Location } from "./failure-domains.js";
+import { criticalDomain, type Location } from "./failure-domains.js";
 import { rangesText } from "./id-ranges.js";
 import { type NodeDelays, slowNodeProblems } from "./slow-nodes.js";
 
@@ -175,7 +175,7 @@ function voteProblems(facts: HealthFacts): Problem[] {
   } else if (voters.length === 2) {
     problems.push(notice("losing either of the two voters stops the cluster: add a third node"));
   }
-  const domain = decisiveDomain(facts.locations ?? [], voters);
+  const domain = criticalDomain(facts.locations ?? [], voters);
   if (domain !== undefined) {
     const share = `${domain.name} has ${domain.votes} of ${voters.length} voters`;
     problems.push(notice(`${share}, so losing it stops the cluster: spread them over three`));

@@ -21,7 +21,7 @@ export function machineOf({ address = "" }: Location): string {
 /**
  * A zone or machine that the Raft quorum depends on, although the cluster has nodes outside it.
  */
-export function decisiveDomain(
+export function criticalDomain(
   nodes: readonly (Location & { readonly id: string })[],
   voters: readonly string[],
 ): { readonly name: string; readonly votes: number } | undefined {

@@ -319,7 +319,7 @@ export type ShardStore = {
     key: Uint8Array,
     now: ShardTime,
     out: ReadResult,
-    takesStale: boolean,
+    acceptsStale: boolean,
   ): "stale" | "negative" | "miss";
   /** Whether any caller has a load lease. */
   hasLeases(): boolean;
@@ -513,7 +513,8 @@ export type CacheEngine = {
   /**
    * Splits a shard's store, which keeps the slots in `retained`, and returns the new parts' stores.
    * Each part starts with equal tables and the items of its slots. The cost is proportional to the
-   * size of the tables. Items move when they are used, and gradually in {@link CacheEngine.tidy}.
+   * size of the tables. Items move when they are used, and gradually in {@link
+   * CacheEngine.maintain}.
    */
   fork(shard: ShardId, retained: SlotRange, parts: readonly StorePart[]): readonly ShardStore[];
   /**
@@ -549,7 +550,7 @@ export type CacheEngine = {
   /** Segments of the index that shards own, for checkers. */
   segmentsHeld(): number;
   /** Whether a shared budget is exceeded, or a write is waiting for space in one. */
-  readonly isCrowded: boolean;
+  readonly needsEviction: boolean;
   /** Call this when {@link ShardStore.overflow} has nothing more to evict in any local shard. */
   finishEviction(): void;
   /**
@@ -582,7 +583,7 @@ export type CacheEngine = {
    * One step of maintenance, well below a millisecond: moves items of split stores, frees those of
    * dropped ones, and compacts memory. Returns false when there was nothing to do.
    */
-  tidy(): boolean;
+  maintain(): boolean;
   /** Whether items of a large record have yet to be stored. This is invisible to readers. */
   hasDeferred(): boolean;
   /** Stores a slice of the deferred items. */

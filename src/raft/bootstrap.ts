@@ -43,7 +43,7 @@ export type BootstrapStep =
   | { readonly kind: "agree"; readonly voters: readonly GroupMember[] }
   /**
    * Disks were lost before the group started. Persist the promise never to bootstrap with them, and
-   * the remaining agreement, then call `gaveUp`.
+   * the remaining agreement, then call `onPromised`.
    */
   | ({ readonly kind: "give-up" } & BootstrapPromises)
   /** Start the group: all voters have agreed, or one has irrevocably started. */
@@ -163,7 +163,7 @@ export class ClusterBootstrap {
   }
 
   /** Call this once the promise never to bootstrap with these members is durable. */
-  gaveUp({ agreed, gone }: BootstrapPromises): void {
+  onPromised({ agreed, gone }: BootstrapPromises): void {
     this.#agreed = agreed;
     this.#gone = gone;
   }
@@ -248,9 +248,9 @@ export class ClusterBootstrap {
     const own = members.find(({ voters }) => has(voters, this.#self));
     if (own !== undefined) return this.#rejoin(own.voters);
     for (const { voters, id } of members.map((status) => ({ id: "", ...status }))) {
-      const isOfIt = (status: (typeof members)[number]): boolean =>
+      const isMember = (status: (typeof members)[number]): boolean =>
         status.kind === "member" || (status.id === id && this.#isExpectedAt(status.address));
-      const count = members.filter(isOfIt).length;
+      const count = members.filter(isMember).length;
       // One machine with an old data directory must not draw the others into its cluster.
       // ⚑ follows-a-majority
       if (2 * count > this.#names.length || count === this.others.length) {

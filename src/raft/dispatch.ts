@@ -42,8 +42,8 @@ function fromLeader(state: RaftState, message: LeaderMessage): void {
     state.sendAfterPersist(message.from, { kind: "heartbeatReply", readToken: undefined });
     return;
   }
-  const isRival = state.leader !== undefined && state.leader !== message.from;
-  if (isRival || state.leadership !== undefined) {
+  const isOtherLeader = state.leader !== undefined && state.leader !== message.from;
+  if (isOtherLeader || state.leadership !== undefined) {
     // I1: a term has only one leader, so this message is invalid.
     state.droppedMessages++;
     return;

@@ -218,7 +218,7 @@ export class Backup {
   }
 
   /** Sends the acknowledgement that is due. */
-  pump(): void {
+  flush(): void {
     if (!this.isAckAwaited) return;
     this.#ackDue = false;
     this.#unackedBytes = 0;
@@ -286,7 +286,7 @@ export class Backup {
     this.#onStreamResumed(canWait);
     // A replica that must rewind but does not know it yet has unacknowledged records.
     // ⚑ acked-of-this-lineage
-    if (previous === this.#data.last) this.#data.learnAcked(message.acked);
+    if (previous === this.#data.last) this.#data.recordAcked(message.acked);
   }
 
   #receivePart(part: RecordPart, now: Instant): void {
@@ -341,7 +341,7 @@ export class Backup {
   #applyNext(entry: StreamRecord, now: Instant): boolean {
     const data = this.#data;
     const { record } = entry;
-    const ledLast = record.kind === "epoch" ? data.ledLast : undefined;
+    const ledLast = record.kind === "epoch" ? data.lastPrimaryEpoch : undefined;
     try {
       // ⚑ only-primary-evicts
       data.apply(entry);
@@ -385,11 +385,11 @@ export class Backup {
       return;
     }
     this.#itemsScanned += message.items.length;
-    data.walkedTo(message.to);
+    data.advanceScan(message.to);
     this.#listRetained();
     if (message.to === walkEnd) {
       this.#backoffMs = backoffMs.first;
-      this.#outbox.note({ kind: "caught-up", at: data.last, items: this.#itemsScanned });
+      this.#outbox.record({ kind: "caught-up", at: data.last, items: this.#itemsScanned });
     }
     this.#onStreamResumed();
   }
@@ -435,7 +435,7 @@ export class Backup {
       return;
     }
     data.startAt(tables.lineage, tables.at, 0);
-    this.#outbox.note({ kind: "snapshot-begun", at: tables.at });
+    this.#outbox.record({ kind: "snapshot-begun", at: tables.at });
     if (isShed) {
       this.#requestFullResync("no-room", now);
       return;
@@ -503,7 +503,7 @@ export class Backup {
   #requestFullResync(reason: FullReason, now: Instant, detail = ""): void {
     this.#needsFull = reason;
     this.#rewind.abandon();
-    this.#outbox.note({ kind: "needs-full", reason, detail });
+    this.#outbox.record({ kind: "needs-full", reason, detail });
     // Skip the backoff if the primary may be waiting for this replica's acks.
     if ((reason !== "cannot-apply" && reason !== "no-room") || this.#data.complete) {
       this.#resume(now);

@@ -68,9 +68,9 @@ export function sendTables(
  */
 export function sendChunks(progress: ReplicaProgress, context: CatchUpContext): void {
   const { data, outbox, head, time, now, chunkBytes, pacer } = context;
-  while (progress.walkSent < walkEnd && progress.chunksInFlight < chunksInFlightMax) {
+  while (progress.scanSent < walkEnd && progress.chunksInFlight < chunksInFlightMax) {
     if (!pacer.open || pacer.isPaused(progress.member.node, head.shard)) return;
-    const from = progress.walkSent;
+    const from = progress.scanSent;
     const other = progress.retained?.at(from, now);
     if (other === "awaited") return;
     const chunk =
@@ -103,7 +103,7 @@ function takeHottest(
   data: ReplicaData,
   chunkBytes: number,
 ): Pick<WalkChunk, "items" | "skipped" | "to"> {
-  const { walkSent: from, sentAhead, hottest } = progress;
+  const { scanSent: from, sentAhead, hottest } = progress;
   const hashes = [from].concat(hottest);
   const { items, taken } = data.store.pick(hashes, chunkBytes, buffer);
   for (const hash of hashes.slice(0, taken)) sentAhead.add(hash | 0);

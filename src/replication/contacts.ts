@@ -14,7 +14,7 @@ type Contact = {
   readonly incarnation: Incarnation;
   requestedAt: Instant;
   /** When the oldest outstanding request was sent; undefined if there is none. */
-  silentSince: Instant | undefined;
+  unansweredSince: Instant | undefined;
 };
 
 export class Contacts {
@@ -24,17 +24,17 @@ export class Contacts {
   recordRequest({ node, incarnation }: Member, now: Instant): void {
     const contact = this.#of(node, incarnation);
     if (contact === undefined) {
-      this.#contacts.set(node, { incarnation, requestedAt: now, silentSince: now });
+      this.#contacts.set(node, { incarnation, requestedAt: now, unansweredSince: now });
       return;
     }
     contact.requestedAt = now;
-    contact.silentSince ??= now;
+    contact.unansweredSince ??= now;
   }
 
   /** Records a response from any of the process's replicas. */
   recordContact({ node, incarnation }: Member): void {
     const contact = this.#of(node, incarnation);
-    if (contact !== undefined) contact.silentSince = undefined;
+    if (contact !== undefined) contact.unansweredSince = undefined;
   }
 
   /** Forgets a removed node and its outstanding responses. */
@@ -54,9 +54,9 @@ export class Contacts {
   ): boolean {
     const contact = this.#of(node, incarnation);
     if (contact === undefined) return false;
-    const { requestedAt, silentSince } = contact;
+    const { requestedAt, unansweredSince } = contact;
     // If the node is unresponsive, each replica needs its own heartbeat.
-    if (silentSince !== undefined && now - silentSince > everyMs) return false;
+    if (unansweredSince !== undefined && now - unansweredSince > everyMs) return false;
     // Replicas that are due share the heartbeat being sent now.
     if (requestedAt === now) return now - sentAt < individualMs;
     // If a busy shard shares the node, there may be no heartbeat to coalesce with.
@@ -65,15 +65,15 @@ export class Contacts {
 
   /** Whether any response has been outstanding for longer than `everyMs`. */
   isResponseOverdue(now: Instant, everyMs: Duration): boolean {
-    for (const { silentSince } of this.#contacts.values()) {
-      if (silentSince !== undefined && now - silentSince > everyMs) return true;
+    for (const { unansweredSince } of this.#contacts.values()) {
+      if (unansweredSince !== undefined && now - unansweredSince > everyMs) return true;
     }
     return false;
   }
 
   /** When the oldest outstanding request to the process was sent; undefined if there is none. */
-  silentSince({ node, incarnation }: Member): Instant | undefined {
-    return this.#of(node, incarnation)?.silentSince;
+  unansweredSince({ node, incarnation }: Member): Instant | undefined {
+    return this.#of(node, incarnation)?.unansweredSince;
   }
 
   #of(node: NodeId, incarnation: Incarnation): Contact | undefined {

@@ -166,7 +166,7 @@ export class Feeder {
     if (next === undefined) return false;
     progress.streamFrom(from, next);
     progress.resumesFrom = common;
-    progress.walkFrom(resume.cursor);
+    progress.startScan(resume.cursor);
     if (diverged) {
       progress.state = "rewinding";
       progress.abandoned = resume.last;
@@ -186,7 +186,7 @@ export class Feeder {
   beginFull(progress: ReplicaProgress, hasItems: boolean, now: Instant): void {
     progress.state = "walking";
     progress.acked = noSequence;
-    progress.walkFrom(0);
+    progress.startScan(0);
     progress.streamFrom(this.#data.last, this.#data.log.end);
     progress.resumesFrom = this.#data.last;
     progress.recordRequested(now);
@@ -202,7 +202,7 @@ export class Feeder {
   }
 
   /** Sends as much as flow control allows. */
-  pump(now: Instant): void {
+  flush(now: Instant): void {
     const isAckAwaited = this.#isAckAwaited;
     this.#isAckAwaited = false;
     for (const progress of this.#replicas) {
@@ -220,7 +220,7 @@ export class Feeder {
    * Sends a heartbeat to replicas that were sent nothing for a while, unless their node's heartbeat
    * covers them.
    */
-  beat(now: Instant): void {
+  sendHeartbeats(now: Instant): void {
     const { heartbeatMs } = this.#settings();
     for (const progress of this.#replicas) {
       this.#replaceRelay(progress, now);
@@ -232,7 +232,7 @@ export class Feeder {
       if (this.#isCaughtUp(progress) && progress.ackedSent === this.#acked()) {
         if (this.#contacts.mayIdle(member, sentAt, now, heartbeatMs)) continue;
         // A process that is unresponsive for other shards counts as unresponsive for this one.
-        const silentSince = this.#contacts.silentSince(member);
+        const silentSince = this.#contacts.unansweredSince(member);
         if (silentSince !== undefined) progress.recordRequested(silentSince);
       }
       this.#sendAppend(progress, now);
@@ -392,7 +392,7 @@ export class Feeder {
       round: progress.isStreaming ? progress.round : 0,
       previous: previous ?? (progress.isStreaming ? sent : this.#data.last),
       records,
-      walked: progress.walkSent,
+      walked: progress.scanSent,
       acked: this.#acked(),
       time: this.#data.clock.now(now),
     });

@@ -110,7 +110,7 @@ export class InSyncSet {
   }
 
   /** Whether no backup's ack is required. */
-  get isAlone(): boolean {
+  get hasNoBackups(): boolean {
     return (this.#needed ?? this.#recount()).length === 0;
   }
 

@@ -50,7 +50,7 @@ export class Outbox {
     this.#report().lossReports.push(report);
   }
 
-  note(event: ReplicaEvent): void {
+  record(event: ReplicaEvent): void {
     const { events } = this.#report();
     if (events.length < reportsMax) events.push(event);
   }

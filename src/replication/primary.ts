@@ -138,7 +138,7 @@ export class Primary {
   get acksAtOnce(): boolean {
     const { store, journal } = this.#data;
     const isJournaled = store.durable.length > 0 || !journal.isReady || !this.#data.isJournaled();
-    return this.#inSync.isAlone && !isJournaled;
+    return this.#inSync.hasNoBackups && !isJournaled;
   }
 
   /** The completed release, if any. */
@@ -196,7 +196,7 @@ export class Primary {
     // ⚑ source-waits-for-leader
     this.#discountOwnPause(now);
     if (this.#releasing === undefined) this.#logTime(now);
-    this.#feeder.beat(now);
+    this.#feeder.sendHeartbeats(now);
     this.lag.tick(this.#data.last, this.replicated, now);
     if (now - this.#maintainedAt >= maintenanceMs) this.#maintainInSync(now);
   }
@@ -329,7 +329,7 @@ export class Primary {
     progress.respondedAt = longAgo;
     const records = message.records.filter((one) => isStillMissing(one, message, this.#data));
     if (records.length > 0) this.#logAll(records, now);
-    this.#outbox.note({ kind: "lost-keys-invalidated", by: from, count: records.length });
+    this.#outbox.record({ kind: "lost-keys-invalidated", by: from, count: records.length });
   }
 
   /** Receives the list of items that a replica already has, during a full resynchronization. */
@@ -387,11 +387,11 @@ export class Primary {
   }
 
   /** Sends as much as flow control allows. */
-  pump(now: Instant): void {
+  flush(now: Instant): void {
     // Fast path sets and journaled writes defer recomputing `acked` to the end of the turn.
-    const isOwnTurn = this.#inSync.isAlone || this.#data.store.durable.length > 0;
+    const isOwnTurn = this.#inSync.hasNoBackups || this.#data.store.durable.length > 0;
     if (this.#acked < this.#data.last && isOwnTurn) this.#updateAcked();
-    this.#feeder.pump(now);
+    this.#feeder.flush(now);
   }
 
   copies(): readonly ReplicaProgressStatus[] {
@@ -416,7 +416,7 @@ export class Primary {
     for (const record of records) this.#log(record, nextSequence(this.#data.last), now);
     this.#logged(before, now);
     // With backups, `acked` advances only when an ack arrives.
-    if (this.#inSync.isAlone) this.#updateAcked();
+    if (this.#inSync.hasNoBackups) this.#updateAcked();
     return this.#data.last;
   }
 
@@ -486,7 +486,7 @@ export class Primary {
     this.#outbox.propose(proposal);
     for (const member of this.#inSync.committed) {
       if (hasMember(proposal.inSync, member)) continue;
-      this.#outbox.note({ kind: "lagging", member, acked: this.#ackedBy(member) });
+      this.#outbox.record({ kind: "lagging", member, acked: this.#ackedBy(member) });
     }
   }
 
@@ -505,7 +505,7 @@ export class Primary {
     if (acked > this.#acked) {
       assertNotReleased(this.#released, "an acknowledgement");
       this.#acked = acked;
-      this.#data.learnAcked(acked);
+      this.#data.recordAcked(acked);
     }
     if (this.#releasing === undefined || this.#released !== undefined) return;
     // ⚑ release-when-all-have-it
@@ -538,6 +538,6 @@ export class Primary {
   #warnWhenFull(): void {
     if (this.#warnedFull || counterOf(this.#data.last) < counterCeiling) return;
     this.#warnedFull = true;
-    this.#outbox.note({ kind: "epoch-nearly-full" });
+    this.#outbox.record({ kind: "epoch-nearly-full" });
   }
 }

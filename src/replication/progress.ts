@@ -50,7 +50,7 @@ export class ReplicaProgress {
   /** The primary streams to this replica directly until this time, because its relay failed. */
   directUntil: Instant = longAgo;
   /** The scan cursor sent so far. */
-  walkSent = walkEnd;
+  scanSent = walkEnd;
   /** Hashes of items to send before the scan reaches them, hottest first. */
   hottest: readonly number[] = [];
   /**
@@ -104,9 +104,9 @@ export class ReplicaProgress {
   }
 
   /** Starts sending the scan at a cursor. */
-  walkFrom(cursor: number): void {
+  startScan(cursor: number): void {
     this.cursor = cursor;
-    this.walkSent = cursor;
+    this.scanSent = cursor;
     this.retained = undefined;
     this.#chunks = [];
     // Some of the items sent ahead may have been lost.
@@ -119,7 +119,7 @@ export class ReplicaProgress {
 
   /** @param to the cursor where the chunk ends */
   recordChunkSent(to: number): void {
-    this.walkSent = to;
+    this.scanSent = to;
     this.#chunks.push(to);
   }
 
@@ -191,7 +191,7 @@ export class ReplicaProgress {
 
   /** Whether a message stayed unanswered, or its acks made no progress, for `timeout`. */
   overdue(last: Sequence, timeout: Duration, now: Instant): boolean {
-    const silent = this.#requestedAt !== undefined && now - this.#requestedAt > timeout;
-    return silent || (this.acked < last && now - this.#progressAt > timeout);
+    const isUnresponsive = this.#requestedAt !== undefined && now - this.#requestedAt > timeout;
+    return isUnresponsive || (this.acked < last && now - this.#progressAt > timeout);
   }
 }

@@ -72,7 +72,7 @@ export class ReplicaData {
   }
 
   /** The epoch of its last records, if this process was its primary and no later one is known. */
-  get ledLast(): Epoch | undefined {
+  get lastPrimaryEpoch(): Epoch | undefined {
     const epoch = this.lineage.at(-1)?.epoch;
     return epoch !== undefined && this.led.has(epoch) ? epoch : undefined;
   }
@@ -143,9 +143,9 @@ export class ReplicaData {
 
   /** Initializes one half of a split replica, at the same position. */
   inherit(from: ReplicaData): void {
-    this.clock.follow(from.clock);
+    this.clock.copyFrom(from.clock);
     this.startAt(from.lineage, from.last, from.cursor);
-    this.log.follow(from.log, inheritedRecordsMax);
+    this.log.copyFrom(from.log, inheritedRecordsMax);
     this.splitAt = from.splitAt;
     this.isPartial = from.isPartial;
   }
@@ -193,7 +193,7 @@ export class ReplicaData {
   }
 
   /** Advances the scan cursor. At the end of the scan, the replica is complete. */
-  walkedTo(cursor: number): void {
+  advanceScan(cursor: number): void {
     this.cursor = cursor;
     if (cursor < walkEnd) return;
     this.namesFrom = this.last;
@@ -201,7 +201,7 @@ export class ReplicaData {
   }
 
   /** Records that all promotable replicas have acknowledged `acked`. */
-  learnAcked(acked: Sequence): void {
+  recordAcked(acked: Sequence): void {
     const held = Math.min(acked, this.last) as Sequence;
     if (held > this.sweepable) this.sweepable = held;
   }

@@ -283,8 +283,8 @@ export class Replica {
   /** Sends pending messages, and returns any other work that is due. */
   ready(): ReplicaReady | undefined {
     this.#data.journal.flush();
-    if (this.#now !== undefined) this.#primary?.pump(this.#now);
-    this.#backup?.pump();
+    if (this.#now !== undefined) this.#primary?.flush(this.#now);
+    this.#backup?.flush();
     return this.#outbox.drain();
   }
 

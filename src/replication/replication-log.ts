@@ -301,7 +301,7 @@ export class ReplicationLog {
   }
 
   /** Starts with the last records of another window, up to `max`. */
-  follow(other: ReplicationLog, max: number): void {
+  copyFrom(other: ReplicationLog, max: number): void {
     const first = Math.max(other.#start, other.#end - max);
     // ⚑ inherited-window-has-a-floor
     this.reset(first === other.#start ? other.floor : other.#sequenceAt(first - 1));

@@ -120,7 +120,7 @@ export class Rewind {
     staging.switch(data);
     const { common, suffix } = staging;
     const keysFetched = suffix.names.length;
-    this.#outbox.note({ kind: "rewound", common, abandoned, to: data.last, keysFetched });
+    this.#outbox.record({ kind: "rewound", common, abandoned, to: data.last, keysFetched });
     this.#reportLoss(suffix, data.lineage);
   }
 
@@ -133,13 +133,13 @@ export class Rewind {
       return data.led.has(epoch) && end > common;
     });
     if (led === undefined) {
-      const nothing = { names: [], lostCount: 0, ledEpoch: data.ledLast };
+      const nothing = { names: [], lostCount: 0, primaryEpoch: data.lastPrimaryEpoch };
       this.#reportLoss(nothing, surviving.lineage);
       return;
     }
     const suffix = lostSuffix(data, common);
     if (suffix !== undefined) this.#reportLoss(suffix, surviving.lineage);
-    else this.#outbox.note({ kind: "loss-uncounted", fromEpoch: led.epoch });
+    else this.#outbox.record({ kind: "loss-uncounted", fromEpoch: led.epoch });
   }
 
   /** Asks for the next keys, or finally for the tables, unless a response is awaited. */
@@ -154,11 +154,11 @@ export class Rewind {
     return "goes-on";
   }
 
-  #reportLoss({ ledEpoch, lostCount }: LostSuffix, surviving: Lineage): void {
-    if (ledEpoch === undefined) return;
-    const successor = surviving.find(({ epoch }) => epoch > ledEpoch)?.epoch;
+  #reportLoss({ primaryEpoch, lostCount }: LostSuffix, surviving: Lineage): void {
+    if (primaryEpoch === undefined) return;
+    const successor = surviving.find(({ epoch }) => epoch > primaryEpoch)?.epoch;
     if (successor === undefined) return;
     // ⚑ loss-is-counted
-    this.#outbox.reportLoss({ fromEpoch: ledEpoch, toEpoch: successor, lostCount });
+    this.#outbox.reportLoss({ fromEpoch: primaryEpoch, toEpoch: successor, lostCount });
   }
 }

@@ -36,7 +36,7 @@ export class ShardClock {
   }
 
   /** Synchronizes with another shard clock of this process. */
-  follow(other: ShardClock): void {
+  copyFrom(other: ShardClock): void {
     this.#base = other.#base;
     this.#at = other.#at;
   }

@@ -31,7 +31,7 @@ export type LostSuffix = {
   /** Distinct keys that clients changed in epochs of which this process was the primary. */
   readonly lostCount: number;
   /** The last epoch missing from the surviving lineage, if this process was its primary. */
-  readonly ledEpoch: Epoch | undefined;
+  readonly primaryEpoch: Epoch | undefined;
 };
 
 /**
@@ -49,12 +49,12 @@ export function lostSuffix(data: ReplicaData, common: Sequence): LostSuffix | un
     else existing.lost ||= lost;
     return id;
   };
-  let ledEpoch: Epoch | undefined;
+  let primaryEpoch: Epoch | undefined;
   for (const entry of data.log.after(common)) {
     if (entry.unnamed) return undefined;
     const epoch = epochOfSequence(data.lineage, entry.sequence);
     const led = epoch !== undefined && data.led.has(epoch);
-    if (led) ledEpoch = epoch;
+    if (led) primaryEpoch = epoch;
     // ⚑ rewind-names-whole-group
     for (const record of recordsIn(entry.record)) {
       const name = nameOf(record);
@@ -65,7 +65,7 @@ export function lostSuffix(data: ReplicaData, common: Sequence): LostSuffix | un
     // ⚑ rewind-names-pages
     for (const name of pageNamesIn(entry.record)) touch(name, false);
   }
-  return { names: [...names.values()], lostCount: changed.size, ledEpoch };
+  return { names: [...names.values()], lostCount: changed.size, primaryEpoch };
 }
 
 /**

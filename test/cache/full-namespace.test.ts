@@ -31,8 +31,8 @@ it("lets a write wait while invalidated items may be left, and frees the large o
 it("samples reads evenly within a bound, and reports every large item once", () => {
   const samples = new ReadSamples();
   for (let at = 0; at < 100_000; at++) {
-    samples.note(shardId(at < 50_000 ? 0 : 1), at % 2, 100);
-    if (at % 1000 === 0) samples.note(shardId(2), 7, 1_000_000);
+    samples.record(shardId(at < 50_000 ? 0 : 1), at % 2, 100);
+    if (at % 1000 === 0) samples.record(shardId(2), 7, 1_000_000);
   }
   const taken = samples.take();
   const [early = [], late = []] = [taken.get(shardId(0)), taken.get(shardId(1))];

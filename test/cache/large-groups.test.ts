@@ -120,7 +120,7 @@ it("keeps the reserved memory while other items are compacted", () => {
     false,
     remove(() => true),
   );
-  while (shard.engine.tidy());
+  while (shard.engine.maintain());
   expect(names.filter((name) => shard.read(name)?.value !== value)).toEqual([]);
   shard.store.checkInvariants();
 });
@@ -208,7 +208,7 @@ function history(seed: number, defers: boolean): unknown[] {
     () => seen.push(Array.from({ length: 20 }, () => shard.read(name()))),
     () => shard.tick(),
     () => sweep(shard),
-    () => shard.engine.tidy(),
+    () => shard.engine.maintain(),
     () => shard.engine.writeDeferred(),
     () => randomBelow(random, 3) === 0 && seen.push(shard.digest()),
   ];

@@ -91,7 +91,7 @@ describe("an engine with a memory limit", () => {
     for (let i = 0; i < 1000 && lone.engine.bytesHeld() <= max; i++) put(`large-${i}`, 1000);
     for (let i = 0; i < 20; i++) put(`late-${i}`, 1000);
     let steps = 0;
-    while (lone.engine.tidy()) steps++;
+    while (lone.engine.maintain()) steps++;
     expect(steps).toBeGreaterThan(50);
     lone.store.checkInvariants();
   });
@@ -129,7 +129,7 @@ describe("an engine with a memory limit", () => {
     const shared = lone.engine.allowance(false);
     const usedBefore = lone.store.stats()[0]?.bytes ?? 0;
     lone.engine.drop(shardId(9));
-    while (lone.engine.tidy());
+    while (lone.engine.maintain());
     fill(lone, 30_000, 700);
     expect(shared).toBeLessThan(0.8);
     expect(lone.store.stats()[0]?.bytes).toBeGreaterThan(usedBefore * 1.05);

@@ -131,7 +131,7 @@ it("frees all memory of its parts", () => {
   for (const key of keys) shards.send(setRequest(key, "v", { tags: ["red"] }));
   shards.merge().read(lower);
   shards.engine.drop(shardId(0));
-  while (shards.engine.tidy());
+  while (shards.engine.maintain());
   expect(shards.engine.bytesUsed()).toBe(0);
 });
 
@@ -199,7 +199,7 @@ it("keeps the pages of live items, and frees those of dead ones", () => {
   fill(lower);
   const notes = shards.step(lower, `notes ${lower}`);
   const { store, last } = shards.merge().of(lower);
-  while (shards.engine.tidy());
+  while (shards.engine.maintain());
   store.sweep(sequence(last), 1000);
   expect([notes, shards.step(lower, `notes ${lower}`)]).toEqual(["0,1,2", "0,1,2"]);
   const { items } = store.walkAll(0, Number.POSITIVE_INFINITY);
@@ -220,7 +220,7 @@ function take(shards: Neighbours, { op, key, number }: Step): void {
   else if (op === "delete") shards.send(deleteRequest(key));
   else if (op === "count") shards.send(incrementRequest(key));
   else if (op === "time") shards.pass(number);
-  else if (op === "tidy") shards.engine.tidy();
+  else if (op === "tidy") shards.engine.maintain();
   else shards.send({ ...invalidateRequest(tags), soft: op === "soften" });
 }
 
@@ -241,7 +241,7 @@ it("yields identical replicas regardless of which has freed or moved its items",
     const [eager, lazy] = [new Neighbours(), new Neighbours()];
     for (const step of steps) for (const shards of [eager, lazy]) take(shards, step);
     for (const { store, last } of eager.lines) store.sweep(sequence(last), 1000);
-    for (eager.merge(); eager.engine.tidy(); );
+    for (eager.merge(); eager.engine.maintain(); );
     const digests = [eager, lazy.merge()].map((shards) =>
       shards.of(lower).store.digest(shardTime(0)),
     );

@@ -197,7 +197,7 @@ describe("pages", () => {
       from = chunk.to;
     }
     replica.store.complete(sequence(replica.last));
-    while (replica.engine.tidy());
+    while (replica.engine.maintain());
     replica.store.sweep(sequence(replica.last), 1000);
     const expected = notes.map((all, at) => (at < 4 ? all : `${all},more`));
     expect(keys.map((key) => run(replica, `notes ${key}`))).toEqual(expected);
@@ -243,9 +243,9 @@ describe("pages", () => {
         store.walk(round * 2 ** 27, 500);
         store.sweep(sequence(shard.last), 100);
       }
-      shard.engine.tidy();
+      shard.engine.maintain();
     }
-    while (shard.engine.tidy());
+    while (shard.engine.maintain());
     for (const store of stores) {
       for (let i = 0; i < 3; i++) store.sweep(sequence(shard.last), 1000);
       store.checkInvariants();
@@ -266,7 +266,7 @@ describe("pages", () => {
     const upper = { shard: shardId(1), slots: { lo: slot(cut + 1), hi: slot(16_383) } };
     shard.engine.fork(shardId(0), { lo: slot(0), hi: slot(cut) }, [upper]);
     shard.send(deleteRequest("{k}a"));
-    while (shard.engine.tidy());
+    while (shard.engine.maintain());
     shard.store.sweep(splitAt, 1000);
     // A rewind restores the item without its pages.
     shard.store.install(item);

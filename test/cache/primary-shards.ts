@@ -98,7 +98,7 @@ export class LedShards {
       this.#evict(evaluation.elsewhere ?? []);
       for (const record of evaluation.records) this.#log(shard, record);
     }
-    if (!this.engine.isCrowded) return;
+    if (!this.engine.needsEviction) return;
     for (const one of this.shards) this.#evict(one.store.overflow(100_000));
     this.engine.finishEviction();
   }

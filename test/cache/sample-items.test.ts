@@ -66,13 +66,13 @@ it("continues during deletes and ends when the store is emptied", () => {
   const sample = sampleOf(node, () => {
     for (const end = deleted + 100; deleted < end; deleted++)
       node.send(deleteRequest(`k${deleted}`));
-    while (node.engine.tidy());
+    while (node.engine.maintain());
   });
   expect(sample.every(({ key }) => /^k\d+$/.test(fromUtf8(key)))).toBe(true);
   expect(deleted).toBeGreaterThan(500);
   const emptied = sampleOf(node, () => {
     node.shards[0]?.store.clear();
-    while (node.engine.tidy());
+    while (node.engine.maintain());
   });
   expect(emptied).toEqual([]);
 });

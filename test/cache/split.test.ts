@@ -95,7 +95,7 @@ describe("a store that is split", () => {
         for (const key of keys) for (const one of [whole, halves]) one.send(setRequest(key, "old"));
         for (const [index, { op, key, size }] of steps.entries()) {
           if (index === Math.min(at, steps.length - 1)) halves.fork();
-          if (op === "tidy") halves.lone.engine.tidy();
+          if (op === "tidy") halves.lone.engine.maintain();
           if (op === "walk") for (const store of halves.stores) store.walk(size * 2 ** 25, 200);
           for (const one of [whole, halves]) one.lone.now += 7;
           const more = { ttl: size % 3 === 0 ? 50 : ("none" as const), tags: ["red"] };
@@ -164,9 +164,9 @@ describe("a store that is split", () => {
       halves.send(setRequest(`new-${at}`, "x".repeat(40)));
       // Shared overhead is rounded when it is divided between the halves.
       expect(halves.held().bytes).toBeLessThanOrEqual(shareBytes + 1000);
-      if (at % 100 === 99) halves.lone.engine.tidy();
+      if (at % 100 === 99) halves.lone.engine.maintain();
     }
-    while (halves.lone.engine.tidy());
+    while (halves.lone.engine.maintain());
     for (const store of halves.stores) {
       for (const record of store.overflow(1000)) halves.log(record);
       const [stats] = store.stats();
@@ -199,7 +199,7 @@ describe("a store that is split", () => {
       for (const [at, store] of halves.stores.entries()) {
         cursors[at] = list(store, cursors[at] ?? walkEnd);
       }
-      halves.lone.engine.tidy();
+      halves.lone.engine.maintain();
     }
     expect(listed.sort()).toEqual(names.sort());
   });
@@ -209,7 +209,7 @@ describe("a store that is split", () => {
     for (const key of keys) halves.send(setRequest(key, "v"));
     halves.fork().lone.engine.drop(shardId(1));
     const mine = keys.filter((key) => slotOfText(key) < middle);
-    while (halves.lone.engine.tidy());
+    while (halves.lone.engine.maintain());
     expect(halves.lone.store.walk(0, walkEnd).items).toHaveLength(mine.length);
     expect(halves.lone.engine.bytesUsed()).toBe(halves.lone.store.stats()[0]?.bytes);
   });

@@ -67,7 +67,7 @@ it("bounds a node's tags when each shard has different ones", () => {
     const stamps = shards[at % shards.length] as TagStamps;
     stamps.invalidate({ id, seed: 1 }, `t${at}`, sequence(at), shardTime(0));
     stamps.acknowledge(sequence(at));
-    const through = stamps.leaving(nodeMax, nodeMax);
+    const through = stamps.discardable(nodeMax, nodeMax);
     if (through > 0) stamps.forget(through, () => undefined);
   }
   expect(names.size).toBeGreaterThanOrEqual(nodeMax);

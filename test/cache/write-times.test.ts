@@ -10,7 +10,7 @@ describe("write times", () => {
   it("are exact while there are few, in whatever order they come", () => {
     const times = new WriteTimes();
     const order = Array.from({ length: 300 }, (_, i) => (i * 77) % 300);
-    for (const one of order) times.note(sequence(one + 1), shardTime(one * 1000));
+    for (const one of order) times.record(sequence(one + 1), shardTime(one * 1000));
     for (const one of order) expect(times.at(sequence(one + 1))).toBe(one * 1000);
   });
 
@@ -22,7 +22,7 @@ describe("write times", () => {
     for (let last = 1; last <= 200_000; last++) {
       now += random.between(0, last % 1000 === 0 ? 3_600_000 : 30);
       written.push(now);
-      times.note(sequence(last), shardTime(now));
+      times.record(sequence(last), shardTime(now));
     }
     for (let one = 1; one < written.length; one += 7) {
       const age = now - (written[one] ?? 0);
@@ -35,7 +35,7 @@ describe("write times", () => {
   it("stay compact when a new primary's clock is behind", () => {
     const times = new WriteTimes();
     for (let last = 1; last <= 5000; last++) {
-      times.note(sequence(last), shardTime(last % 2 === 0 ? 10_000 - last : last));
+      times.record(sequence(last), shardTime(last % 2 === 0 ? 10_000 - last : last));
     }
     expect(times.at(sequence(5000))).toBe(5000);
   });

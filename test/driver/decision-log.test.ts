@@ -69,7 +69,7 @@ describe("an outage", () => {
     let now = 0;
     let sent = 0;
     const leases = new LeaseDriver({
-      isSilent: () => false,
+      isMuted: () => false,
       self: primary,
       clock: { now: () => instant(now), wall: () => now },
       logger: log,
@@ -111,9 +111,17 @@ describe("an event on many shards", () => {
     const events = new ShardEvents(log);
     const at = (milliseconds: number): Instant => milliseconds as unknown as Instant;
     const left = { level: "warn", message: "left", fields: { member: "n2" } } as const;
-    for (let shard = 0; shard < 1000; shard++) events.note(shard as ShardId, left, at(shard));
-    events.note(7 as ShardId, { level: "info", message: "rewound", counts: { keys: 2 } }, at(500));
-    events.note(8 as ShardId, { level: "info", message: "rewound", counts: { keys: 3 } }, at(600));
+    for (let shard = 0; shard < 1000; shard++) events.record(shard as ShardId, left, at(shard));
+    events.record(
+      7 as ShardId,
+      { level: "info", message: "rewound", counts: { keys: 2 } },
+      at(500),
+    );
+    events.record(
+      8 as ShardId,
+      { level: "info", message: "rewound", counts: { keys: 3 } },
+      at(600),
+    );
     events.tick(at(999));
     expect(log.lines).toEqual([]);
     events.tick(at(1000));

@@ -138,7 +138,7 @@ class World {
     if (step.kind === "give-up") {
       disk.promise = step;
       if (diesMeanwhile) this.#processes.delete(id);
-      else process.founding.gaveUp(step);
+      else process.founding.onPromised(step);
       return;
     }
     disk.begun = this.founded.get(textOf(step.voters)) ?? step.voters;
@@ -280,7 +280,7 @@ describe("R10", () => {
     expect(bootstrap.next(), "an answer from before").toBeUndefined();
     bootstrap.receive(n1.id, { kind: "new", self: fresh, names }, bootstrap.members);
     expect(bootstrap.next()).toEqual({ kind: "give-up", agreed: undefined, gone });
-    bootstrap.gaveUp({ agreed: undefined, gone });
+    bootstrap.onPromised({ agreed: undefined, gone });
     // n3 may still bootstrap with the lost member.
     const proposer = new ClusterBootstrap(fresh, names, { gone });
     const { self, names: named } = { self: n2, names };

@@ -28,9 +28,9 @@ describe("an idle replica", () => {
     expect(contacts.isResponseOverdue(instant(1201), everyMs)).toBe(true);
     expect(contacts.mayIdle(other, instant(700), instant(1201), everyMs)).toBe(false);
     contacts.recordRequest(other, instant(1201));
-    expect(contacts.silentSince(other)).toBe(1000);
+    expect(contacts.unansweredSince(other)).toBe(1000);
     contacts.recordContact(other);
-    expect(contacts.silentSince(other)).toBeUndefined();
+    expect(contacts.unansweredSince(other)).toBeUndefined();
     expect(contacts.isResponseOverdue(instant(1300), everyMs)).toBe(false);
   });
 
@@ -55,6 +55,6 @@ describe("an idle replica", () => {
     expect(contacts.mayIdle(next, instant(700), instant(1100), everyMs)).toBe(false);
     contacts.recordRequest(next, instant(1100));
     contacts.recordContact(other);
-    expect(contacts.silentSince(next)).toBe(1100);
+    expect(contacts.unansweredSince(next)).toBe(1100);
   });
 });

@@ -59,7 +59,7 @@ describe("the replication log", () => {
     for (let i = 101; i <= 109; i++) log.push(record(i), named(i - 1));
     const follow = (max: number): ReplicationLog => {
       const successor = logOf();
-      successor.follow(log, max);
+      successor.copyFrom(log, max);
       return successor;
     };
     const some = follow(4);

@@ -75,9 +75,9 @@ export class Budget {
   /** The number of shards that use this budget. */
   #shards = 0;
 
-  constructor(namespace: NamespaceId, isCommon: boolean) {
+  constructor(namespace: NamespaceId, isShared: boolean) {
     this.namespace = namespace;
-    this.isShared = isCommon;
+    this.isShared = isShared;
   }
 
   get isUnused(): boolean {
@@ -127,7 +127,7 @@ export class Budget {
   }
 
   /** Shrinks the overdraft as the namespace's limits do, once, although every shard reports it. */
-  followLimits(before: Amount, now: Amount): void {
+  applyLimits(before: Amount, now: Amount): void {
     if (this.overdraft === nothing) return;
     const from = amountOf((measure) => Math.min(before[measure], this.#shrunkFor[measure]));
     const shrunk = (amount: Amount): Amount =>

@@ -144,7 +144,7 @@ export class Victims {
     const writer = this.#writer;
     const { state, namespace } = writer;
     const { order, evicts } = namespace;
-    if (evicts) state.waitingItems?.bringColdest(state, namespace.id, this.#shortfall);
+    if (evicts) state.waitingItems?.moveColdest(state, namespace.id, this.#shortfall);
     let visited = 0;
     this.#beginVisit();
     order.visitOwn((item) => {
@@ -223,7 +223,7 @@ export class Victims {
     const need = this.#need(held);
     // A new shard may have no item yet.
     if (!unmergedOwners.has(namespace.owner))
-      state.waitingItems?.bringColdest(state, namespace.id, need);
+      state.waitingItems?.moveColdest(state, namespace.id, need);
     let hasMoved = false;
     const each = 1 / unmergedOwners.size;
     for (const owner of unmergedOwners) {
@@ -260,7 +260,7 @@ export class Victims {
     const { state, namespace } = holder;
     const { order } = namespace;
     if (owed.bytes <= 0 && owed.items <= 0) return false;
-    state.waitingItems?.bringColdest(state, namespace.id, owed);
+    state.waitingItems?.moveColdest(state, namespace.id, owed);
     const coldest: Handle[] = [];
     this.#beginVisit();
     order.visitOwn((item) => {

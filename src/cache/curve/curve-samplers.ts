@@ -44,7 +44,7 @@ export class CurveSamplers implements CurveObserver {
     const work = (limits.curveWorkPerSecond * ms) / 1000 / Math.max(1, undersampled);
     for (const sampler of this.#samplers) {
       sampler.keysWanted = keysOfEach(this.#samplers.size);
-      sampler.pace.earn(ms, work);
+      sampler.pace.refill(ms, work);
       sampler.advance(ms);
     }
   }

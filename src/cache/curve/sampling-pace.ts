@@ -40,7 +40,7 @@ export class SamplingPace {
   }
 
   /** Advances time by `ms`, and adds `work` to the budget. */
-  earn(ms: number, work: number): void {
+  refill(ms: number, work: number): void {
     const isUnderused = !this.isPaused && this.#spent < work / 3;
     this.#underusedForMs = isUnderused ? this.#underusedForMs + ms : 0;
     this.#spent = 0;

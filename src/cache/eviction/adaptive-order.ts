@@ -4,9 +4,9 @@
 // Hot path: bench:hit-ratio.
 
 import { assert } from "../../base/assert.js";
+import type { AccessBuffer } from "./access-buffer.js";
 import type { PolicyOrder } from "./eviction-order.js";
 import type { Handle, ItemAccess } from "./item-access.js";
-import type { AccessBuffer } from "./late-uses.js";
 import type { Rule, Visit } from "./rule.js";
 import { RuleTrials } from "./rule-trials.js";
 import { SegmentedOrder } from "./segmented-order.js";
@@ -30,7 +30,7 @@ export class AdaptiveOrder implements PolicyOrder {
   constructor(items: ItemAccess, trials = new RuleTrials()) {
     this.#items = items;
     this.#trials = trials;
-    this.#order = trials.samplesAllKeys ? new VotedOrder(items, trials) : this.#governed();
+    this.#order = trials.samplesAllKeys ? new VotedOrder(items, trials) : this.#withBestRule();
   }
 
   get size(): number {
@@ -47,7 +47,7 @@ export class AdaptiveOrder implements PolicyOrder {
 
   seed(item: Handle, frequency: number): void {
     // Before the first access, the shadow caches cannot determine their sample size.
-    if (this.#isUsed) this.#introduce(item, frequency);
+    if (this.#isUsed) this.#addToTrials(item, frequency);
     this.#order.seed(item, frequency);
     this.#added();
   }
@@ -56,7 +56,7 @@ export class AdaptiveOrder implements PolicyOrder {
     this.#recordRequest(item);
     this.#order.adopt(item, frequency);
     this.#added();
-    this.#trials.sized(this.size);
+    this.#trials.setItemCount(this.size);
   }
 
   hit(item: Handle): void {
@@ -148,25 +148,25 @@ export class AdaptiveOrder implements PolicyOrder {
   #begin(): void {
     if (this.#isUsed) return;
     this.#isUsed = true;
-    this.#introduceAll();
+    this.#addAllToTrials();
   }
 
   /** Items that were copied, or ranked by another policy, are unknown to the shadow caches. */
-  #introduceAll(): void {
+  #addAllToTrials(): void {
     if (this.size === 0 || this.size > votedMax) return;
     // First adjust the size of the frequency counters.
-    this.#trials.sized(this.size);
+    this.#trials.setItemCount(this.size);
     this.#order.visitHottest((item) => {
-      this.#introduce(item, this.#order.frequency(item));
+      this.#addToTrials(item, this.#order.frequency(item));
       return true;
     });
     if (this.#order instanceof VotedOrder) this.#order.recount();
   }
 
-  #introduce(item: Handle, frequency: number): void {
+  #addToTrials(item: Handle, frequency: number): void {
     const hash = this.#items.keyHash(item);
     if (!this.#trials.isSampled(hash)) return;
-    this.#trials.introduce(hash, this.#items.bytes(item), frequency);
+    this.#trials.addExisting(hash, this.#items.bytes(item), frequency);
   }
 
   /** Switches to the most suitable kind of order and rule. */
@@ -189,14 +189,14 @@ export class AdaptiveOrder implements PolicyOrder {
     const old = this.#order;
     const items: [Handle, number][] = [];
     old.visitHottest((item) => items.push([item, old.frequency(item)]) > 0);
-    const order = votes ? new VotedOrder(this.#items, this.#trials) : this.#governed();
+    const order = votes ? new VotedOrder(this.#items, this.#trials) : this.#withBestRule();
     if (order instanceof SegmentedOrder) order.expect(items.length);
     for (const [item, frequency] of items) order.seed(item, frequency);
     this.#order = order;
-    if (votes) this.#introduceAll();
+    if (votes) this.#addAllToTrials();
   }
 
-  #governed(): SegmentedOrder {
+  #withBestRule(): SegmentedOrder {
     this.#current = this.#trials.best;
     return new SegmentedOrder(this.#items, { ghosts: true, sketch: true }, (context) => {
       this.#rules = this.#trials.rulesFor(context);

@@ -1,8 +1,8 @@
 // The interface of an eviction order. It ranks items of one namespace by which to evict first, but
 // removes none itself: only applying a replication record does. Hot path: bench:hit-ratio.
 
+import type { AccessBuffer } from "./access-buffer.js";
 import type { Handle } from "./item-access.js";
-import type { AccessBuffer } from "./late-uses.js";
 
 /**
  * The order in which items are evicted. Choosing victims changes nothing, so `visit` may be called

@@ -3,7 +3,7 @@
 // Cache Admission Policy" (2017). Hot path: bench:hit-ratio.
 
 import { mix32 } from "../../base/hash.js";
-import { usesMax } from "./late-uses.js";
+import { usesMax } from "./access-buffer.js";
 
 const countersPerWord = 8;
 /** The table grows by regions of this many words. They never move, so growing leaves no holes. */

@@ -5,10 +5,10 @@
 // Hot path: bench:hit-ratio.
 
 import { assert } from "../../base/assert.js";
+import type { AccessBuffer } from "./access-buffer.js";
 import type { PolicyOrder } from "./eviction-order.js";
 import { HandleList } from "./handle-list.js";
 import { type Handle, type ItemAccess, none } from "./item-access.js";
-import type { AccessBuffer } from "./late-uses.js";
 import type { Visit } from "./rule.js";
 
 /** The minimum number of evictions before an unchanged age counts as stuck, for small orders. */

@@ -3,10 +3,10 @@
 
 import { assert } from "../../base/assert.js";
 import { type EvictionPolicy, isVolatile } from "../../model/namespace-config.js";
+import { AccessBuffer } from "./access-buffer.js";
 import { createOrder } from "./create-order.js";
 import type { EvictionOrder, PolicyOrder } from "./eviction-order.js";
 import { type Handle, type ItemAccess, none } from "./item-access.js";
-import { AccessBuffer } from "./late-uses.js";
 import type { Visit } from "./rule.js";
 
 /**
@@ -253,7 +253,7 @@ export class LiveOrder implements EvictionOrder {
       if (this.#order().size >= manyItems) this.#accesses = new AccessBuffer();
       return;
     }
-    this.#accesses.note(item, this.#items.keyHash(item));
+    this.#accesses.record(item, this.#items.keyHash(item));
     if (this.#accesses.isFull) this.#settle();
   }
 

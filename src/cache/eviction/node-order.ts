@@ -27,7 +27,7 @@ export class NodeOrder {
   }
 
   /** Adopts the policy of the newest config, which a newly promoted replica may lack. */
-  follow(version: number, policy: EvictionPolicy): void {
+  configure(version: number, policy: EvictionPolicy): void {
     if (version < this.#version) return;
     this.#version = version;
     this.order.switchTo(policy);

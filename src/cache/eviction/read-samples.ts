@@ -22,7 +22,7 @@ export class ReadSamples {
     return this.#count === 0 && this.#large.size === 0;
   }
 
-  note(shard: ShardId, hash: number, bytes: number): void {
+  record(shard: ShardId, hash: number, bytes: number): void {
     if (bytes >= largeItemBytes) {
       if (this.#large.size < sampledReadsMax) this.#large.set(hash, shard);
     } else if (--this.#skips < 0) this.#add(shard, hash);

@@ -15,7 +15,7 @@ export class RecentUses {
     return this.#hashes.byteLength;
   }
 
-  note(hash: number): void {
+  record(hash: number): void {
     this.#hashes[this.#noted++ & mask] = hash;
   }
 

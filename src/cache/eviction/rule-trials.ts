@@ -16,7 +16,7 @@ import { TinyLfuRule } from "./tinylfu-rule.js";
 const sampledKeys = 1024;
 
 /** The number of recent evictions that each shadow cache remembers. */
-export const departuresRetained = 1024;
+export const evictionsRetained = 1024;
 
 /** Makes the sample independent of other uses of the same hash. */
 const sampleSalt = 0x5bd1e995;
@@ -97,13 +97,13 @@ export class RuleTrials {
   /** The sampling rate of the shadow caches. */
   #rate = 1;
   /** The total number of keys evicted from shadow caches. */
-  departures = 0;
-  readonly #departed = new Uint32Array(departuresRetained);
+  evictions = 0;
+  readonly #evicted = new Uint32Array(evictionsRetained);
 
   constructor() {
     const departed = (hash: number) => {
-      if (this.departures === 0) this.#begin();
-      this.#departed[this.departures++ % departuresRetained] = hash;
+      if (this.evictions === 0) this.#begin();
+      this.#evicted[this.evictions++ % evictionsRetained] = hash;
     };
     this.#shadows = experts.map(({ needsGhosts, make }) => {
       const order = (keys: ItemAccess) =>
@@ -124,7 +124,7 @@ export class RuleTrials {
   }
 
   /** Adds a key that the order already holds, with its frequency. */
-  introduce(hash: number, bytes: number, frequency: number): void {
+  addExisting(hash: number, bytes: number, frequency: number): void {
     for (let estimate = this.#sketch.estimate(hash); estimate < frequency; estimate++) {
       this.#sketch.add(hash);
     }
@@ -133,7 +133,7 @@ export class RuleTrials {
   }
 
   /** Updates the order's item count. With more keys, the sampling rate drops. */
-  sized(all: number): void {
+  setItemCount(all: number): void {
     this.#items = all;
     if (all * this.#rate > sampledKeys * 2) {
       this.#rate /= 2;
@@ -154,7 +154,7 @@ export class RuleTrials {
       this.#scores[i]!++;
       hits++;
     }
-    if (hits > 0 && this.departures === 0) this.#repeated++;
+    if (hits > 0 && this.evictions === 0) this.#repeated++;
     // A request that hits in all shadow caches, or in none, does not distinguish the rules.
     if (hits > 0 && hits < this.#shadows.length) this.#evaluate();
   }
@@ -169,9 +169,9 @@ export class RuleTrials {
     return this.#rate === 1 && this.#items * (this.weight - 1) <= sampledKeys * 2;
   }
 
-  /** The hash of one of the last {@link departuresRetained} keys that left a shadow. */
-  departed(number: number): number {
-    return this.#departed[number % departuresRetained]!;
+  /** The hash of one of the last {@link evictionsRetained} keys that left a shadow. */
+  evictedAt(number: number): number {
+    return this.#evicted[number % evictionsRetained]!;
   }
 
   /** The set of rules whose shadows hold the key. */

@@ -79,7 +79,7 @@ export class S3FifoRule implements Rule {
     let old = segments.firstOld(retained);
     let passes = 0;
     // With many victims, more items may be passed over.
-    let mayPass = skipsMax;
+    let skipsLeft = skipsMax;
     while (fresh !== none || old !== none) {
       let item: Handle;
       let stays: boolean;
@@ -93,13 +93,13 @@ export class S3FifoRule implements Rule {
         old = segments.nextOld(item, retained);
         stays = segments.uses(item) > 0;
       }
-      if (stays && passes < mayPass) {
+      if (stays && passes < skipsLeft) {
         passes++;
         passed.push(item);
       } else if (!visit(item)) {
         return;
       } else {
-        mayPass++;
+        skipsLeft++;
       }
     }
     for (let uses = 0; uses <= usesMax; uses++) {

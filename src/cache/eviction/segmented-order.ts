@@ -1,11 +1,11 @@
 // Ranks items for eviction by running one algorithm, such as LRU or ARC (rule.ts), on the item
 // lists of segments.ts. Hot path: bench:hit-ratio.
 
+import type { AccessBuffer } from "./access-buffer.js";
 import type { PolicyOrder } from "./eviction-order.js";
 import { FrequencySketch } from "./frequency-sketch.js";
 import { GhostTable } from "./ghost-table.js";
 import { type Handle, type ItemAccess, none } from "./item-access.js";
-import type { AccessBuffer } from "./late-uses.js";
 import { RecentUses } from "./recent-uses.js";
 import type { Rule, Visit } from "./rule.js";
 import { main, OrderSegments, young } from "./segments.js";
@@ -26,7 +26,7 @@ export type Needs = {
 /** With more items, only the table that the current rule needs is kept. */
 const largeItems = 32_768;
 /** With at least this many items, the most used are recorded, to be sent to a new replica first. */
-const notedItems = 4096;
+const trackedItemsMin = 4096;
 
 export class SegmentedOrder implements PolicyOrder {
   readonly context: RuleContext;
@@ -95,7 +95,7 @@ export class SegmentedOrder implements PolicyOrder {
   hit(item: Handle): void {
     this.rule.requested?.(true);
     if (this.#hasSketch()) this.context.sketch.add(this.#segments.items.keyHash(item));
-    this.#recent?.note(this.#segments.items.keyHash(item));
+    this.#recent?.record(this.#segments.items.keyHash(item));
     this.rule.hit(item);
   }
 
@@ -103,7 +103,7 @@ export class SegmentedOrder implements PolicyOrder {
     if (this.#hasSketch()) this.context.sketch.addAll(hashes, count);
     for (let i = 0; i < count; i++) {
       this.rule.requested?.(true);
-      this.#recent?.note(hashes[i]!);
+      this.#recent?.record(hashes[i]!);
       this.rule.hit(items[i]!);
     }
   }
@@ -172,7 +172,7 @@ export class SegmentedOrder implements PolicyOrder {
   #prepare(item: Handle, requests: number): void {
     const { ghosts, sketch, segments } = this.context;
     const isLarge = segments.size >= largeItems;
-    if (segments.size >= notedItems) this.#recent ??= new RecentUses();
+    if (segments.size >= trackedItemsMin) this.#recent ??= new RecentUses();
     if (isLarge !== this.#isLarge) {
       this.#isLarge = isLarge;
       if (!this.#hasGhosts()) ghosts.clear();

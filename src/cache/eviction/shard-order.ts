@@ -270,7 +270,8 @@ export class ShardOrder {
   #follow(): void {
     if (this.#isRetired) return;
     this.#own.switchTo(this.#ownPolicy());
-    if (this.#shares || this.#isEvictableByOthers) this.#node?.follow(this.#version, this.#policy);
+    if (this.#shares || this.#isEvictableByOthers)
+      this.#node?.configure(this.#version, this.#policy);
     if (this.#isEvictableByOthers && this.#own.size > 0) this.node.unmergedOwners.add(this.#owner);
     else this.#node?.unmergedOwners.delete(this.#owner);
   }

@@ -2,10 +2,10 @@
 // of their own, so that choosing a victim never passes over them.
 
 import { assert } from "../../base/assert.js";
+import type { AccessBuffer } from "./access-buffer.js";
 import type { PolicyOrder } from "./eviction-order.js";
 import { HandleList } from "./handle-list.js";
 import type { Handle, ItemAccess } from "./item-access.js";
-import type { AccessBuffer } from "./late-uses.js";
 import type { Visit } from "./rule.js";
 
 /** The mark of an item without a TTL. The order of the others uses only lower ones. */

@@ -6,7 +6,7 @@ import type { EvictionOrder } from "./eviction-order.js";
 import { HandleList } from "./handle-list.js";
 import { type Handle, type ItemAccess, none } from "./item-access.js";
 import { skipsMax, type Visit } from "./rule.js";
-import { departuresRetained, type RuleTrials, voterSets } from "./rule-trials.js";
+import { evictionsRetained, type RuleTrials, voterSets } from "./rule-trials.js";
 
 /** A mark has 5 bits for the set of voters, and 2 bits for uses since the item was placed. */
 const setMask = voterSets - 1;
@@ -31,12 +31,12 @@ export class VotedOrder implements EvictionOrder {
   #size = 0;
   #bytes = 0;
   /** The number of shadow cache evictions processed so far. */
-  #departuresSeen: number;
+  #evictionsSeen: number;
 
   constructor(items: ItemAccess, trials: RuleTrials) {
     this.#items = items;
     this.#trials = trials;
-    this.#departuresSeen = trials.departures;
+    this.#evictionsSeen = trials.evictions;
   }
 
   get size(): number {
@@ -95,7 +95,7 @@ export class VotedOrder implements EvictionOrder {
     const items: Handle[] = [];
     this.visitHottest((item) => items.push(item) > 0);
     for (const item of items.reverse()) this.#sort(item);
-    this.#departuresSeen = this.#trials.departures;
+    this.#evictionsSeen = this.#trials.evictions;
   }
 
   visit(visit: Visit): void {
@@ -176,12 +176,12 @@ export class VotedOrder implements EvictionOrder {
   /** Processes the keys that have left any shadow cache since the last call. */
   #follow(): void {
     const trials = this.#trials;
-    if (trials.departures - this.#departuresSeen > departuresRetained) {
+    if (trials.evictions - this.#evictionsSeen > evictionsRetained) {
       this.recount();
       return;
     }
-    for (; this.#departuresSeen < trials.departures; this.#departuresSeen++) {
-      const hash = trials.departed(this.#departuresSeen);
+    for (; this.#evictionsSeen < trials.evictions; this.#evictionsSeen++) {
+      const hash = trials.evictedAt(this.#evictionsSeen);
       const item = this.#byHash.get(hash);
       if (item === undefined) continue;
       if (this.#votersOf(item) !== trials.votersFor(hash)) this.#sort(item);

@@ -88,7 +88,7 @@ export class SoftStamps implements SoftMarks {
   }
 
   /** Records a soft invalidation of a tag, or with an empty tag of the whole namespace. */
-  note(tag: string, mark: SoftMark): void {
+  record(tag: string, mark: SoftMark): void {
     this.newest = mark.sequence;
     if (tag === "") {
       this.whole = mark;

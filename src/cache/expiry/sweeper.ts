@@ -37,7 +37,7 @@ export class Sweeper {
   readonly #range: Handle[] = [];
   readonly #expire = (item: Handle) => {
     if (this.#state.counts) this.#state.ownerOf(item).counts.expirations++;
-    this.#state.announce(item, undefined, this.#state.expirations.through);
+    this.#state.notifyRemoval(item, undefined, this.#state.expirations.through);
     this.#state.take(item, false);
   };
 
@@ -53,7 +53,7 @@ export class Sweeper {
   }
 
   /** Call this after applying a record that may have invalidated items. */
-  note(sequence: Sequence): void {
+  record(sequence: Sequence): void {
     this.#lastInvalidation = sequence;
     this.#state.sweptTo = Math.min(this.#state.sweptTo, sequence - 1);
     if (this.#invalidations.length < pendingMax) this.#invalidations.push(sequence);
@@ -100,7 +100,7 @@ export class Sweeper {
     this.#cursor = undefined;
     this.#invalidations = [];
     this.#large = undefined;
-    this.note(lastInvalidation(this.#state));
+    this.record(lastInvalidation(this.#state));
     this.#state.sweptTo = 0;
   }
 

@@ -248,7 +248,7 @@ export class ItemLayout implements SharedItems {
 
   /** Handles a relocated slot. Returns whether it holds an item, whose owner must be notified. */
   moved(from: Handle, to: Handle): boolean {
-    if (this.room.follow(from, to)) return false;
+    if (this.room.onMoved(from, to)) return false;
     if (this.#pieces.isPiece(to)) {
       this.#pieces.moved(to);
       return false;

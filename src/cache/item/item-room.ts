@@ -114,10 +114,10 @@ export class ItemRoom {
   }
 
   /** Tracks a relocated slot. Returns whether it is the reserved slot, which holds no item yet. */
-  follow(from: Handle, to: Handle): boolean {
-    if (this.#more.follow(from, to)) return true;
+  onMoved(from: Handle, to: Handle): boolean {
+    if (this.#more.onMoved(from, to)) return true;
     // ⚑ deferred-room-follows-moves
-    for (const reserved of this.#detached) if (reserved.follow(from, to)) return true;
+    for (const reserved of this.#detached) if (reserved.onMoved(from, to)) return true;
     if (from === this.#first) this.#first = to;
     if (from !== this.#slot) return false;
     this.#slot = to;

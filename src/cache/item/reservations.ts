@@ -67,7 +67,7 @@ export class Reservations {
   }
 
   /** Tracks relocated memory. Returns whether it is a reserved slot. */
-  follow(from: Handle, to: Handle): boolean {
+  onMoved(from: Handle, to: Handle): boolean {
     const one =
       this.#index === undefined
         ? this.#all.find(({ slot, first }) => slot === from || first === from)

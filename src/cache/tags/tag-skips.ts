@@ -99,7 +99,7 @@ export class TagSkips implements TagSkipping {
     if (this.#owner?.id !== id) this.#owner = { id, seed: seedOf(id) };
     if (this.#filter?.mayHave(hash ^ this.#owner.seed) !== false) return false;
     // ⚑ skip-outdates-loads
-    this.#stamps.note(this.#owner, text, last, now);
+    this.#stamps.record(this.#owner, text, last, now);
     this.skippedAt = last;
     return true;
   }
@@ -124,7 +124,7 @@ export class TagSkips implements TagSkipping {
   trim(): void {
     if (this.#stamps.size === 0) return;
     const { memory, limits } = this.#host;
-    const through = this.#stamps.leaving(limits.tagsRememberedMax, memory.tagsMax);
+    const through = this.#stamps.discardable(limits.tagsRememberedMax, memory.tagsMax);
     if (through === noSequence) return;
     this.#stamps.acknowledge(through);
     this.#stamps.forget(through, (id, stamp) => {

@@ -48,7 +48,7 @@ export class TagStamps {
   /** Loads that began at or before this sequence have timed out, or their tags were evicted. */
   #outdated = none;
   /** Stamps up to this sequence are discarded once nothing needs them; 0 = unknown. */
-  #leaving = none;
+  #discardable = none;
 
   constructor(names: TagNames) {
     this.#names = names;
@@ -103,7 +103,7 @@ export class TagStamps {
   }
 
   /** Like {@link invalidate}, for an invalidation without a record. It is never undone. */
-  note(owner: TagOwner, text: Uint8Array, stamp: Sequence, now: number): void {
+  record(owner: TagOwner, text: Uint8Array, stamp: Sequence, now: number): void {
     const number = this.#names.find(owner, text);
     if (number === 0) this.learn(owner, text, stamp);
     else this.#set(number, stamp);
@@ -162,13 +162,13 @@ export class TagStamps {
    * freed, because earlier loads have timed out, or because the shard or the node has too many
    * tags. 0 = none.
    */
-  leaving(max: number, nodeMax = Number.POSITIVE_INFINITY): Sequence {
+  discardable(max: number, nodeMax = Number.POSITIVE_INFINITY): Sequence {
     this.#age(nodeMax);
-    if (this.#leaving !== none) return this.#leaving;
-    if (this.#size > Math.min(max, nodeMax)) this.#leaving = this.endOf(discardedFraction);
-    else if (this.#outdated !== none) this.#leaving = this.#outdated;
+    if (this.#discardable !== none) return this.#discardable;
+    if (this.#size > Math.min(max, nodeMax)) this.#discardable = this.endOf(discardedFraction);
+    else if (this.#outdated !== none) this.#discardable = this.#outdated;
     this.#outdated = none;
-    return this.#leaving;
+    return this.#discardable;
   }
 
   /**
@@ -177,7 +177,7 @@ export class TagStamps {
    */
   forget(through: Sequence, notify: (namespace: NamespaceId, stamp: Sequence) => void): void {
     assert(through <= this.#acked, "only acknowledged stamps are forgotten");
-    this.#leaving = none;
+    this.#discardable = none;
     this.#each((number, stamp) => {
       if (stamp > through) return;
       notify(this.#names.ownerOf(number), stamp);
@@ -212,7 +212,7 @@ export class TagStamps {
     this.#generations = [];
     this.#newest = none;
     this.#outdated = none;
-    this.#leaving = none;
+    this.#discardable = none;
   }
 
   /** Takes over everything from another shard on this node. This one must be empty. */

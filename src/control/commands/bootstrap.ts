@@ -44,7 +44,7 @@ export function applyBootstrap(draft: Draft, command: Bootstrap): CommandResult 
   draft.bootstrapCluster({ clusterId, settings, shards });
   // No budget check: no node is registered yet (see clampDefaultNamespace).
   draft.putNamespace(newNamespace(draft.index, defaultNamespaceName, firstNamespaceConfig));
-  draft.note({ kind: "bootstrap", reason: `${shardCount} shards, ${settings.copies} copies` });
+  draft.record({ kind: "bootstrap", reason: `${shardCount} shards, ${settings.copies} copies` });
   migrate(draft, command.version ?? 1, { isNew: true });
   return done(draft);
 }

@@ -238,7 +238,7 @@ export function refitAutomatic(draft: Draft): void {
     const config = { ...namespace.config, maxBytes };
     draft.putNamespace({ ...namespace, version: draft.index, config });
     const reason = `max_bytes is ${maxBytes}: that fits beside the other namespaces`;
-    draft.note({ kind: "namespace-set", to: namespace.name, reason });
+    draft.record({ kind: "namespace-set", to: namespace.name, reason });
   }
 }
 
@@ -301,7 +301,7 @@ export function resizeDefaultNamespace(draft: Draft, before: Settings): void {
   const config = { ...first.config, maxBytes };
   draft.putNamespace({ ...first, version: draft.index, config });
   const reason = `max_bytes is ${maxBytes}: that fits where the copies belong`;
-  draft.note({ kind: "namespace-set", to: first.name, reason });
+  draft.record({ kind: "namespace-set", to: first.name, reason });
 }
 
 /**
@@ -320,7 +320,7 @@ export function clampDefaultNamespace(draft: Draft): void {
     version: draft.index,
     config: { ...first.config, maxBytes },
   });
-  draft.note({
+  draft.record({
     kind: "namespace-set",
     to: first.name,
     reason: `max_bytes cut to ${maxBytes}: the nodes have ${available} bytes of memory`,

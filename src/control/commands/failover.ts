@@ -48,7 +48,7 @@ function fence(draft: Draft, member: Member, reason: string): Refusal | undefine
   if (node.state === "GONE") return conflict(`${memberText(member)} is gone`);
   if (node.state === "FENCED") return undefined;
   draft.putNode({ ...node, state: "FENCED" });
-  draft.note({ kind: "fence", from: node.id, reason });
+  draft.record({ kind: "fence", from: node.id, reason });
   return undefined;
 }
 
@@ -127,7 +127,7 @@ function failOver(
       ...(cold && shard.recoverySet !== undefined ? { durable: "closed" } : {}),
     });
   }
-  draft.note({
+  draft.record({
     kind: isFirst ? "install" : cold ? "cold-start" : "failover",
     shards: [shard.id],
     from: from?.node ?? "",

@@ -235,5 +235,5 @@ function recordHandOver(
   shard: Shard,
   note: { kind: "hand-over" | "hand-over-aborted"; to: Member; reason: string },
 ): void {
-  draft.note({ ...note, shards: [shard.id], from: shard.primary?.node ?? "", to: note.to.node });
+  draft.record({ ...note, shards: [shard.id], from: shard.primary?.node ?? "", to: note.to.node });
 }

@@ -13,7 +13,7 @@ export function applyAddLinks(draft: Draft, { names }: AddLinks): CommandResult 
   const all = [...new Set([...linksOf(draft.settings), ...names])].sort();
   if (all.length > linksMax) return refused(draft, "INVALID_ARGUMENT", tooMany);
   draft.changeSettings({ ...draft.settings, ...withLinks(draft, all.join()) });
-  draft.note({ kind: "settings", reason: `link to ${names.join(", ")} added` });
+  draft.record({ kind: "settings", reason: `link to ${names.join(", ")} added` });
   return done(draft);
 }
 
@@ -27,7 +27,7 @@ export function applyRemoveLink(draft: Draft, { name }: RemoveLink): CommandResu
     return refused(draft, "NOT_FOUND", `link "${name}" does not exist; see cachectl link status`);
   }
   draft.changeSettings({ ...settings, ...withLinks(draft, links), incomingLinks });
-  draft.note({ kind: "settings", reason: `link ${name} removed` });
+  draft.record({ kind: "settings", reason: `link ${name} removed` });
   return done(draft);
 }
 
@@ -40,7 +40,7 @@ export function applyPutIncomingLink(
   });
   if (others.length >= linksMax) return refused(draft, "INVALID_ARGUMENT", tooMany);
   draft.changeSettings({ ...draft.settings, incomingLinks: [...others, link] });
-  draft.note({ kind: "settings", reason: `link from ${incomingName(link)} registered` });
+  draft.record({ kind: "settings", reason: `link from ${incomingName(link)} registered` });
   return done(draft);
 }
 

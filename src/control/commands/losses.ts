@@ -16,7 +16,7 @@ export function applyReportStale(draft: Draft, command: ReportStale): CommandRes
   const where = { shard, fromEpoch: epoch, toEpoch: epoch, from: undefined };
   draft.addLoss({ ...where, clean: false, keptThrough: 0, lostCount, staleIn });
   const reason = `${lostCount} items of ${staleIn.join(", ")} are stale after an outage`;
-  draft.note({ kind: "loss", shards: [shard], reason });
+  draft.record({ kind: "loss", shards: [shard], reason });
   return done(draft);
 }
 
@@ -47,7 +47,7 @@ export function applyReportLoss(draft: Draft, command: ReportLoss): CommandResul
   // Each shard reports on its own. Where nothing was lost, the loss record is enough: a thousand
   // such rows would push the failover itself out of the history.
   if (lostCount === 0 && draft.clusterVersion >= 2) return done(draft);
-  draft.note({
+  draft.record({
     kind: "loss",
     shards: [loss.shard],
     from: command.by.node,

@@ -79,8 +79,11 @@ export function mergeBlocker(
     if (shard.recovery || departedOf(shard).length > 0) return `shard ${id} is being recovered`;
     if (!hasEpochsLeft(shard)) return `shard ${id} has used up its epochs`;
     // A stopping node would checkpoint a replica that no shard can use.
-    const unfit = replicasOf(shard).find((one) => !hasMember(inSync, one) || !isActive(nodes, one));
-    if (unfit !== undefined) return `the copy of shard ${id} on ${unfit.node} is not ready`;
+    const ineligible = replicasOf(shard).find(
+      (one) => !hasMember(inSync, one) || !isActive(nodes, one),
+    );
+    if (ineligible !== undefined)
+      return `the copy of shard ${id} on ${ineligible.node} is not ready`;
   }
   const [shard, other] = paused;
   // ⚑ merged-on-the-same-nodes
@@ -125,15 +128,15 @@ function join(draft: Draft, operation: MergeOperation, released: readonly Releas
   const renumbered = last[0]?.shard.id;
   draft.putOperation({ ...operation, phase: "done", renumbered, endedAt: draft.index });
   const to = draft.shard(id)?.primary?.node ?? "";
-  draft.note({ kind: "merge", shards: [id, other], to, reason });
+  draft.record({ kind: "merge", shards: [id, other], to, reason });
   if (renumbered === undefined) return;
   const why = `shard ${renumbered} is now shard ${other}`;
-  draft.note({ kind: "renumber", shards: [renumbered, other], reason: why });
+  draft.record({ kind: "renumber", shards: [renumbered, other], reason: why });
 }
 
 function beginningOf({ underWay, losses }: Draft, released: readonly Released[]): Beginning {
   const max = (of: (part: Released) => number): number => Math.max(...released.map(of));
-  const isCut = losses.length >= limits.lossRowsMax;
+  const isSplit = losses.length >= limits.lossRowsMax;
   const lossEpochs = losses.filter(({ clean }) => !clean).map(({ toEpoch }) => toEpoch);
   return {
     // The index of the entry that began the last pause was never used as an epoch.
@@ -142,7 +145,7 @@ function beginningOf({ underWay, losses }: Draft, released: readonly Released[])
     // ⚑ merged-above-all-parts
     ordinal: max(({ shard }) => shard.ordinal),
     lossEpochs: [...new Set(lossEpochs)],
-    lossesKnownAfter: (isCut ? (losses[0]?.toEpoch ?? 0) : 0) as Epoch,
+    lossesKnownAfter: (isSplit ? (losses[0]?.toEpoch ?? 0) : 0) as Epoch,
   };
 }
 

@@ -44,7 +44,12 @@ export function applyMoveMemory(draft: Draft, command: MoveMemory): CommandResul
     draft.putNamespace({ ...namespace, version: draft.index, config });
   }
   const why = reason === "" ? "" : `, ${reason}`;
-  draft.note({ kind: "memory-move", from: from.name, to: to.name, reason: `${bytes} bytes${why}` });
+  draft.record({
+    kind: "memory-move",
+    from: from.name,
+    to: to.name,
+    reason: `${bytes} bytes${why}`,
+  });
   return done(draft);
 }
 

@@ -113,7 +113,7 @@ export function applyBeginDrain(draft: Draft, command: BeginDrain): CommandResul
   const id = draft.beginOperation({ kind: "drain", node: node.id, phase: "moving", reason });
   const state = isAbsent ? "FENCED" : "DRAINING";
   draft.putNode({ ...node, state, resting: false, drained: true });
-  draft.note({ kind: "drain", from: node.id, reason });
+  draft.record({ kind: "drain", from: node.id, reason });
   return done(draft, id);
 }
 
@@ -163,7 +163,7 @@ function cancel(draft: Draft, operation: OperationRecord, reason: string): Refus
   draft.putOperation({ ...operation, ...ended });
   if (operation.kind === "drain") revoke(draft, operation.node, reason);
   if (operation.kind === "merge") {
-    draft.note({ kind: "merge-aborted", shards: [operation.shard, operation.other], reason });
+    draft.record({ kind: "merge-aborted", shards: [operation.shard, operation.other], reason });
   }
   // ⚑ cancelled-share-stays-cancelled
   if (operation.kind === "rebalance") settleAll(draft);
@@ -195,7 +195,7 @@ export function cancelMove(draft: Draft, move: MoveRecord, reason: string): Refu
   }
   draft.putOperation({ ...move, phase: "aborted", outcome: reason, endedAt: draft.index });
   const note = { shards: [move.shard], from: from.node, to: to.node, reason };
-  draft.note({ kind: "move-aborted", ...note });
+  draft.record({ kind: "move-aborted", ...note });
   return undefined;
 }
 
@@ -203,5 +203,5 @@ function revoke(draft: Draft, id: Member["node"], reason: string): void {
   const node = draft.nodes.get(id);
   if (node?.state !== "DRAINING") return;
   draft.putNode({ ...node, state: "ACTIVE", resting: false, drained: false });
-  draft.note({ kind: "undrain", from: id, reason });
+  draft.record({ kind: "undrain", from: id, reason });
 }

@@ -59,7 +59,7 @@ export function addNamespace(draft: Draft, name: string, config: NamespaceConfig
     ...isObeyed,
     ...linking(draft, config),
   });
-  draft.note({ kind: "namespace-create", to: name });
+  draft.record({ kind: "namespace-create", to: name });
   return id;
 }
 
@@ -96,7 +96,7 @@ export function replaceConfig(
   const generation = namespace.generation + (hasMoved ? 1 : 0);
   const linked = namespace.config.link === "none" && linking(draft, config);
   draft.putNamespace({ ...namespace, version: draft.index, generation, config, ...linked });
-  draft.note({ kind: "namespace-set", to: namespace.name });
+  draft.record({ kind: "namespace-set", to: namespace.name });
 }
 
 /** Data lost before a namespace was linked does not cause a gap in its links. */
@@ -109,7 +109,7 @@ export function applyFlushNamespace(draft: Draft, command: FlushNamespace): Comm
   if (namespace === undefined) return unknown(draft, command.name);
   const generation = namespace.generation + 1;
   draft.putNamespace({ ...namespace, version: draft.index, generation });
-  draft.note({ kind: "namespace-flush", to: command.name });
+  draft.record({ kind: "namespace-flush", to: command.name });
   return done(draft, namespace.id);
 }
 
@@ -122,7 +122,7 @@ export function applyDeleteNamespace(draft: Draft, command: DeleteNamespace): Co
     return refused(draft, "INVALID_ARGUMENT", message);
   }
   draft.dropNamespace(command.name);
-  draft.note({ kind: "namespace-delete", from: command.name });
+  draft.record({ kind: "namespace-delete", from: command.name });
   return done(draft, namespace.id);
 }
 

@@ -45,7 +45,7 @@ export function applyRegister(draft: Draft, command: Register): CommandResult {
   });
   // ⚑ new-process-has-no-copies
   const left = removeReplicas(draft, node, sealedBy(before, command));
-  draft.note({
+  draft.record({
     kind,
     shards: left,
     from: before === undefined ? "" : node,
@@ -164,7 +164,7 @@ export function applyUnfence(draft: Draft, command: Unfence): CommandResult {
     return refused(draft, "CONFLICT", `${memberText(command.node)} is not fenced`);
   }
   draft.putNode({ ...node, state: node.drained ? "DRAINING" : "ACTIVE", resting: false });
-  draft.note({ kind: "unfence", to: node.id, reason: "came back" });
+  draft.record({ kind: "unfence", to: node.id, reason: "came back" });
   return done(draft);
 }
 
@@ -190,7 +190,7 @@ export function applySetNodeState(draft: Draft, command: SetNodeState): CommandR
   draft.putNode({ ...node, state, resting, drained, leftAt });
   const kind = { ACTIVE: "undrain", DRAINING: "drain", GONE: "leave" } as const;
   const shards = command.state === "GONE" ? removeReplicas(draft, node.id) : [];
-  draft.note({ kind: kind[command.state], shards, from: node.id, reason: command.reason });
+  draft.record({ kind: kind[command.state], shards, from: node.id, reason: command.reason });
   return done(draft);
 }
 

@@ -34,6 +34,6 @@ export function missingNote(
 /** Adds the row; nothing else depends on it. */
 export function applyNoteChange(draft: Draft, { of, to, reason }: NoteChange): CommandResult {
   const from = draft.history.findLast((row) => row.kind === of)?.to ?? "";
-  draft.note({ kind: of, from, to, reason });
+  draft.record({ kind: of, from, to, reason });
   return done(draft);
 }

@@ -88,7 +88,7 @@ function applyNamespacesAndSettings(draft: Draft, command: ApplyPolicy): Refusal
   }
   for (const { name } of prunedBy(command, before)) {
     draft.dropNamespace(name);
-    draft.note({ kind: "namespace-delete", from: name });
+    draft.record({ kind: "namespace-delete", from: name });
   }
   for (const { name, config } of command.namespaces) {
     const present = before.get(name);

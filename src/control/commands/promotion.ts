@@ -66,5 +66,5 @@ function promote(
   const durable = shard.recoverySet === undefined ? {} : ({ durable: outcome } as const);
   draft.addLoss({ ...loss, ...durable, keptThrough, lostCount: "unknown" });
   const names = { from: from?.node ?? "", to: to.node };
-  draft.note({ kind: "promotion", shards: [shard.id], ...names, reason });
+  draft.record({ kind: "promotion", shards: [shard.id], ...names, reason });
 }

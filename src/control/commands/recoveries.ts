@@ -137,7 +137,7 @@ function restore(draft: Draft, shard: Shard, offer: Offer): void {
     ? "the journal looks complete, but not all replicas could confirm it"
     : "no acknowledged write is lost";
   const reason = hasAll ? exactly : "recent writes may be lost";
-  draft.note({ kind: "restore", shards: [id], from: from?.node ?? "", to: by.node, reason });
+  draft.record({ kind: "restore", shards: [id], from: from?.node ?? "", to: by.node, reason });
 }
 
 /** The result's value is the number of shards that stopped waiting. */
@@ -161,6 +161,6 @@ export function applyRecoverNamespace(draft: Draft, command: RecoverNamespace): 
   if (shards.length === 0) return done(draft);
   for (const shard of shards) draft.putShard(shard);
   const reason = `${name} no longer waits for ${locks ? "lost locks" : "missing journals"}`;
-  draft.note({ kind: "recovery-wait", shards: shards.map(({ id }) => id), reason });
+  draft.record({ kind: "recovery-wait", shards: shards.map(({ id }) => id), reason });
   return done(draft, shards.length);
 }

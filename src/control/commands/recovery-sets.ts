@@ -66,7 +66,7 @@ function restarted(draft: Draft, shard: Shard): Shard {
 function recordTotalLoss(draft: Draft, { id, epoch }: Shard): void {
   const where = { shard: id, fromEpoch: epoch, toEpoch: draft.index as Epoch, from: undefined };
   draft.addLoss({ ...where, clean: false, keptThrough: 0, lostCount: 0, durable: "lost" });
-  draft.note({ kind: "durable-loss", shards: [id], reason: "no node has the durable data" });
+  draft.record({ kind: "durable-loss", shards: [id], reason: "no node has the durable data" });
 }
 
 /** The recovery set with all in-sync members. */

@@ -131,7 +131,7 @@ export function applyLeaveRegionsOut(draft: Draft, command: LeaveRegionsOut): Co
   }
   if (settings.leftOut === leftOut) return done(draft);
   draft.changeSettings({ ...settings, leftOut });
-  draft.note({ kind: "regions", from: settings.leftOut, to: leftOut, reason });
+  draft.record({ kind: "regions", from: settings.leftOut, to: leftOut, reason });
   return done(draft);
 }
 

@@ -59,7 +59,7 @@ export function applyChangeSettings(draft: Draft, command: ChangeSettings): Comm
     redisEvents === undefined ? [] : [`redis_events ${redisEvents}`],
     regions.changes,
   ];
-  draft.note({ kind: "settings", reason: changes.flat().join(", ") });
+  draft.record({ kind: "settings", reason: changes.flat().join(", ") });
   return done(draft);
 }
 

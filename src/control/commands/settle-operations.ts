@@ -70,7 +70,7 @@ function settleMove(draft: Draft, move: MoveRecord): void {
   const { phase, outcome } = status;
   draft.putOperation({ ...move, phase, outcome, endedAt: draft.index });
   if (phase === "done") recordPinned(draft, move);
-  draft.note({
+  draft.record({
     kind: phase === "done" ? "move" : "move-aborted",
     shards: [move.shard],
     from: move.from.node,

@@ -100,7 +100,7 @@ function divide(draft: Draft, shard: Shard, split: SplitOperation): void {
   draft.putShard({ ...withFreedId(draft, upper), ...mark });
   draft.putOperation({ ...split, phase: "done", into, endedAt: draft.index });
   const shards = [shard.id, into];
-  draft.note({ kind: "split", shards, to: primary.node, reason: split.reason });
+  draft.record({ kind: "split", shards, to: primary.node, reason: split.reason });
 }
 
 /** After a merge, the next id may have had other slots. Its sequences continue above theirs. */
@@ -123,6 +123,6 @@ export function cancelSplit(
   const refusal = isPausing ? abortHandOver(draft, shard, reason) : undefined;
   if (refusal !== undefined) return refusal;
   draft.putOperation({ ...split, phase: "aborted", outcome: reason, endedAt: draft.index });
-  draft.note({ kind: "split-aborted", shards: [split.shard], reason });
+  draft.record({ kind: "split-aborted", shards: [split.shard], reason });
   return undefined;
 }

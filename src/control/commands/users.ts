@@ -36,7 +36,7 @@ export function applyCreateUser(draft: Draft, { name, grants }: CreateUser): Com
   }
   const change = { add: grants, remove: [] };
   draft.putUser({ ...newUser(name), grants: changedGrants([], change) });
-  draft.note({ kind: "user-create", to: name, reason: grantsText(grants) });
+  draft.record({ kind: "user-create", to: name, reason: grantsText(grants) });
   return done(draft);
 }
 
@@ -48,7 +48,7 @@ export function applyDeleteUser(draft: Draft, { name }: DeleteUser): CommandResu
   }
   if (!draft.users.has(name)) return unknown(draft, name);
   draft.dropUser(name);
-  draft.note({ kind: "user-delete", from: name });
+  draft.record({ kind: "user-delete", from: name });
   return done(draft);
 }
 
@@ -64,8 +64,9 @@ export function applyChangeGrants(draft: Draft, command: ChangeGrants): CommandR
   const problem = problemOf(add) ?? problemOf(grants);
   if (problem !== undefined) return refused(draft, "INVALID_ARGUMENT", problem);
   draft.putUser({ ...user, grants });
-  if (add.length > 0) draft.note({ kind: "user-grant", to: name, reason: grantsText(add) });
-  if (remove.length > 0) draft.note({ kind: "user-revoke", to: name, reason: grantsText(remove) });
+  if (add.length > 0) draft.record({ kind: "user-grant", to: name, reason: grantsText(add) });
+  if (remove.length > 0)
+    draft.record({ kind: "user-revoke", to: name, reason: grantsText(remove) });
   return done(draft);
 }
 
@@ -87,7 +88,7 @@ export function applyAddToken(draft: Draft, command: AddToken): CommandResult {
   }
   const token = { id, hash, expiresAt, createdAt: draft.time };
   draft.putUser({ ...user, tokens: [...user.tokens, token] });
-  draft.note({ kind: "user-token", to: name, reason: `token ${id}` });
+  draft.record({ kind: "user-token", to: name, reason: `token ${id}` });
   return done(draft);
 }
 
@@ -107,7 +108,7 @@ export function applyRevokeAccess(draft: Draft, command: RevokeAccess): CommandR
     ...(allTokens ? ["all tokens"] : tokens.map((id) => `token ${id}`)),
     ...(certificatesBefore > 0 ? ["certificates until now"] : []),
   ];
-  draft.note({ kind: "user-revoke", to: name, reason: what.join(", ") });
+  draft.record({ kind: "user-revoke", to: name, reason: what.join(", ") });
   return done(draft);
 }
 

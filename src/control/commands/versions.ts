@@ -23,7 +23,7 @@ export function applyRaiseVersion(draft: Draft, { to, reason }: RaiseVersion): C
   // had its first primary. Entries that they can apply must have the same result here.
   const isNew = !isDirect && draft.shards.some((shard) => shard.ordinal <= 1);
   migrate(draft, to, { isNew });
-  draft.note({ kind: "upgrade", reason: `cluster version ${to}: ${reason}` });
+  draft.record({ kind: "upgrade", reason: `cluster version ${to}: ${reason}` });
   return done(draft, to);
 }
 

@@ -26,9 +26,9 @@ export function mayWait(
   { needs, absent }: { readonly needs: WriteNeeds; readonly absent: Absent },
   { nodes }: ControlState,
 ): boolean {
-  const isThere = (member: Member): boolean =>
+  const isPresent = (member: Member): boolean =>
     isEligible(nodes, member) && !absent.away.has(member.node) && !absent.lost.has(member.node);
-  const staying = shard.inSync.filter(isThere);
+  const staying = shard.inSync.filter(isPresent);
   // ⚑ second-absence-is-urgent
   if (absent.away.size > 1 && staying.length < 2) return false;
   const regions = new Set(staying.map(({ node }) => nodes.get(node)?.region));

@@ -21,7 +21,7 @@ import {
   isInUnreachableRegions,
   unreachableRegions,
   wasInUnreachableRegions,
-} from "./regions/silent-regions.js";
+} from "./regions/unreachable-regions.js";
 import type { LeaderView } from "./roster.js";
 
 /**
@@ -89,7 +89,7 @@ export class ColdStarts {
 
   #begin(due: readonly Shard[], cluster: LeaderView, proposals: ProposalTracker): void {
     if (due.length === 0) return;
-    const excluding = unfit(cluster);
+    const excluding = ineligible(cluster);
     const items: FailoverItem[] = [];
     for (const shard of due) {
       const to = chooseColdPrimary(cluster.state, shard, excluding);
@@ -199,7 +199,7 @@ function mayHoldDirtyItems({ namespaces }: ControlState): boolean {
 }
 
 /** Nodes that are currently ineligible for shards. */
-function unfit({ roster }: LeaderView): ReadonlySet<NodeId> {
+function ineligible({ roster }: LeaderView): ReadonlySet<NodeId> {
   const active = new Set(roster.active.map(({ record }) => record.id));
   const all = roster.all.map(({ record }) => record.id);
   return new Set(all.filter((node) => !active.has(node)));

@@ -144,7 +144,7 @@ export class Coordinator {
   mayLive(member: Member): boolean {
     const leadership = this.#leadership;
     if (leadership === undefined || leadership.isLeaving(member)) return false;
-    return leadership.detector.silence(member) < fullLease(this.#state.settings);
+    return leadership.detector.sinceContact(member) < fullLease(this.#state.settings);
   }
 
   /** Handles a change of the control state. */

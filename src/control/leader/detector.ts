@@ -67,7 +67,7 @@ export class Detector {
   }
 
   /** The counted time since the process's last heartbeat; 0 if it is not monitored. */
-  silence(member: Member): Duration {
+  sinceContact(member: Member): Duration {
     const lastContactAt = this.#lastContactAt.get(memberText(member));
     return lastContactAt === undefined ? 0 : Math.max(0, this.#counted - lastContactAt);
   }

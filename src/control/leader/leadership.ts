@@ -13,14 +13,14 @@ import type {
   LeaseMessage,
   PositionResponse,
 } from "../lease/message.js";
-import { PermitGrantor } from "../origin/lender.js";
+import { PermitGrantor } from "../origin/permit-grantor.js";
 import type { ControlState } from "../state/control-state.js";
 import { Absences, type Announcements } from "./absences.js";
 import { ColdStarts } from "./cold-shards.js";
+import { planDefaultBudget } from "./default-budget.js";
 import { Detector, type DetectorLimits } from "./detector.js";
 import { planEffective } from "./effective.js";
 import { Failovers, orphanedShards } from "./failover.js";
-import { planFirstBudget } from "./first-budget.js";
 import { IndirectProbe } from "./indirect-probe.js";
 import { LeaderChoice, type Voters } from "./leader-choice.js";
 import { NodeStates } from "./node-states.js";
@@ -223,7 +223,7 @@ export class Leadership {
     planClearLostRegion(cluster, proposals);
     // ⚑ primaries-return
     this.#primaryBalance.plan(cluster, proposals, absent.awaited.size > 0);
-    planFirstBudget(state, proposals);
+    planDefaultBudget(state, proposals);
     planEffective(cluster, this.#times, proposals);
     this.#stepLease(state.settings, time, proposals);
     return messages;
@@ -241,10 +241,10 @@ export class Leadership {
     if (!areAwaited && !this.#leaderChoice.isRemote(cluster, this.#voters)) return [];
     if (!this.#probe.isOver(cluster)) return [];
     this.#successor = this.#leaderChoice.next(cluster, this.#probe, this.#voters);
-    const areAllAsked = areAwaited && cluster.state.settings.onNoReplica === "cold";
-    const isAsked = ({ live, returned, record }: RosterEntry): boolean =>
-      (live || returned) && (areAllAsked || this.#voters.ids.includes(record.id));
-    return this.#probe.beginRound(roster.all.filter(isAsked), cluster);
+    const probesAll = areAwaited && cluster.state.settings.onNoReplica === "cold";
+    const isProbed = ({ live, returned, record }: RosterEntry): boolean =>
+      (live || returned) && (probesAll || this.#voters.ids.includes(record.id));
+    return this.#probe.beginRound(roster.all.filter(isProbed), cluster);
   }
 
   #stepLease(settings: Settings, time: PlanTime, proposals: ProposalTracker): void {

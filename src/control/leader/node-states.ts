@@ -16,7 +16,7 @@ import type { LeaderView, RosterEntry } from "./roster.js";
 /**
  * A node that relinquishes its lease twice within this time is drained, so that it does not flap.
  */
-const giveUpWindowMs: Duration = 60_000;
+const flapWindowMs: Duration = 60_000;
 
 /** Before this cluster version, a node cannot announce that it will return. */
 const announcingVersion = 3;
@@ -24,11 +24,11 @@ const announcingVersion = 3;
 /**
  * The last heartbeat whose lease was relinquished, and the times of relinquishments in the window.
  */
-type GivenUp = { through: number; times: Instant[] };
+type Relinquished = { through: number; times: Instant[] };
 
 /** Manages node states for one leader term. */
 export class NodeStates {
-  readonly #givenUp = new Map<string, GivenUp>();
+  readonly #relinquished = new Map<string, Relinquished>();
   /** When this leader first saw a process drained for relinquishing its lease too often. */
   readonly #drainedSince = new Map<string, Instant>();
   /** Shards whose primary was unfenced at this epoch: they resume at a new one. */
@@ -38,12 +38,12 @@ export class NodeStates {
   onHeartbeat(heartbeat: Heartbeat, now: Instant): void {
     if (heartbeat.gaveUpThrough === 0) return;
     const name = memberText(heartbeat);
-    const given = this.#givenUp.get(name) ?? { through: 0, times: [] };
+    const given = this.#relinquished.get(name) ?? { through: 0, times: [] };
     if (heartbeat.gaveUpThrough > given.through) {
       given.through = heartbeat.gaveUpThrough;
       given.times.push(now);
     }
-    this.#givenUp.set(name, given);
+    this.#relinquished.set(name, given);
   }
 
   /** Records the nodes that the applied batch unfenced. */
@@ -91,7 +91,7 @@ export class NodeStates {
       propose({ state: "DRAINING", resting: false, reason: "the node is shutting down", returns });
       return;
     }
-    const flapping = this.#gaveUpTwice(member, cluster.time);
+    const flapping = this.#relinquishedTwice(member, cluster.time);
     if (record.state === "DRAINING") {
       const isOver = record.resting && this.#isDrainOver(member, cluster.time);
       if (!isOver || flapping || heartbeat?.leaving !== false) return;
@@ -110,13 +110,13 @@ export class NodeStates {
     const name = memberText(member);
     const since = this.#drainedSince.get(name) ?? time.now;
     this.#drainedSince.set(name, since);
-    return time.hasPassed(after(since, giveUpWindowMs));
+    return time.hasPassed(after(since, flapWindowMs));
   }
 
-  #gaveUpTwice(member: Member, time: PlanTime): boolean {
-    const given = this.#givenUp.get(memberText(member));
+  #relinquishedTwice(member: Member, time: PlanTime): boolean {
+    const given = this.#relinquished.get(memberText(member));
     if (given === undefined) return false;
-    given.times = given.times.filter((at) => !time.hasPassed(after(at, giveUpWindowMs)));
+    given.times = given.times.filter((at) => !time.hasPassed(after(at, flapWindowMs)));
     return given.times.length >= 2;
   }
 

@@ -91,7 +91,7 @@ function viewOf(
 ): RosterEntry {
   const member = { node: record.id, incarnation: record.incarnation };
   const heartbeat = grantor.heartbeatOf(member);
-  const silent = detector.silence(member) >= leaseMs;
+  const silent = detector.sinceContact(member) >= leaseMs;
   const onHeartbeat = heartbeat !== undefined && !silent;
   const inService = record.state === "ACTIVE" || record.state === "DRAINING";
   return {

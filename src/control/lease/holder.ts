@@ -137,7 +137,7 @@ export class LeaseHolder {
   }
 
   /** Relinquishes the lease: confirmations of earlier heartbeats no longer count. */
-  giveUp(): void {
+  relinquish(): void {
     this.#gaveUpThrough = this.#lastSeq;
     this.#withoutLease = true;
     // ⚑ lease-given-up
@@ -163,7 +163,7 @@ export class LeaseHolder {
   /** Relinquishes the lease after two consecutive high lag samples with no renewal in between. */
   #evaluateLag(lagMs: Duration): void {
     const lagged = lagMs > Math.max(this.#settings.leaseMs / 4, lagFloorMs);
-    if (lagged && this.#laggedBefore && !this.#renewed) this.giveUp();
+    if (lagged && this.#laggedBefore && !this.#renewed) this.relinquish();
     this.#laggedBefore = lagged;
     this.#renewed = false;
   }

@@ -33,7 +33,7 @@ export class Slowness {
   #since: Instant = longAgo;
 
   /** Records how late a timer was. */
-  note(lateMs: Duration, now: Instant): void {
+  record(lateMs: Duration, now: Instant): void {
     if (this.#since === longAgo) this.#since = now;
     const last = this.#seconds.at(-1);
     if (last !== undefined && now < after(last.from, 1000)) {

@@ -8,8 +8,8 @@ import { type Settings, stretched } from "../../model/settings.js";
 import type { OriginGrant, OriginReport } from "../lease/message.js";
 import type { ControlState } from "../state/control-state.js";
 import type { KeyAddress } from "./key-address.js";
-import type { LostPermits } from "./loans.js";
 import { Origin } from "./origin.js";
+import type { LostPermits } from "./permit-ledger.js";
 import { permitsOf } from "./shares.js";
 
 type OriginState = {

@@ -197,7 +197,7 @@ export class Draft {
     this.#change({ losses: this.losses.with(index, loss) });
   }
 
-  note(note: HistoryNote): void {
+  record(note: HistoryNote): void {
     this.#notes.add(note);
   }
 

@@ -28,33 +28,33 @@ type Violation = string | undefined;
  */
 export function brokenInvariant(before: ControlState, after: ControlState): Violation {
   return (
-    brokenCounters(before, after) ??
-    brokenShards(before, after) ??
-    brokenSlots(before.shards, after.shards) ??
-    brokenOperations(before, after) ??
-    brokenNamespaces(before, after) ??
-    brokenNodes(before, after) ??
-    brokenSettings(after) ??
-    brokenBounds(after)
+    countersViolation(before, after) ??
+    shardsViolation(before, after) ??
+    slotsViolation(before.shards, after.shards) ??
+    operationsViolation(before, after) ??
+    namespacesViolation(before, after) ??
+    nodesViolation(before, after) ??
+    settingsViolation(after) ??
+    boundsViolation(after)
   );
 }
 
 /** Checks a state without its history, for instance one read from a snapshot. */
 export function brokenState(state: ControlState): Violation {
   for (const shard of state.shards) {
-    const broken = brokenShard(state, shard);
-    if (broken !== undefined) return broken;
+    const violation = shardViolation(state, shard);
+    if (violation !== undefined) return violation;
   }
   return (
-    brokenSlots([], state.shards) ??
-    brokenPending(state) ??
-    brokenSettings(state) ??
-    brokenBounds(state)
+    slotsViolation([], state.shards) ??
+    pendingViolation(state) ??
+    settingsViolation(state) ??
+    boundsViolation(state)
   );
 }
 
 /** Leases are never longer than the wait for their end. */
-function brokenSettings({ settings }: ControlState): Violation {
+function settingsViolation({ settings }: ControlState): Violation {
   const { leaseMs, leaseWaitMs, leaseGoalMs = leaseMs } = settings;
   if (leaseMs > leaseWaitMs) return "I7: the lease duration exceeds the failover wait";
   return leaseMs <= leaseGoalMs && leaseGoalMs <= leaseWaitMs
@@ -62,7 +62,7 @@ function brokenSettings({ settings }: ControlState): Violation {
     : "the target lease duration is inconsistent with the current lease settings";
 }
 
-function brokenCounters(before: ControlState, after: ControlState): Violation {
+function countersViolation(before: ControlState, after: ControlState): Violation {
   if (after.appliedIndex < before.appliedIndex) return "I5: appliedIndex fell";
   if (after.mapVersion < before.mapVersion) return "mapVersion fell";
   if (after.mapVersion > after.appliedIndex) return "mapVersion is ahead of appliedIndex";
@@ -77,19 +77,22 @@ function brokenCounters(before: ControlState, after: ControlState): Violation {
   return undefined;
 }
 
-function brokenShards(before: ControlState, after: ControlState): Violation {
+function shardsViolation(before: ControlState, after: ControlState): Violation {
   if (after.shards === before.shards && after.nodes === before.nodes) return undefined;
   const hasMerged = () => lastRenumbering(after.shards) > before.appliedIndex;
   if (before.shards.length > after.shards.length && !hasMerged()) return "a shard vanished";
   for (const [id, shard] of after.shards.entries()) {
     const earlier = before.shards[id];
     if (shard === earlier && after.nodes === before.nodes) continue;
-    const broken =
-      brokenShard(after, shard) ??
+    const violation =
+      shardViolation(after, shard) ??
       (earlier === undefined || earlier === shard
         ? undefined
-        : brokenStep(earlier, shard, { before: before.appliedIndex, after: after.appliedIndex }));
-    if (broken !== undefined) return `shard ${id}: ${broken}`;
+        : transitionViolation(earlier, shard, {
+            before: before.appliedIndex,
+            after: after.appliedIndex,
+          }));
+    if (violation !== undefined) return `shard ${id}: ${violation}`;
   }
   return undefined;
 }
@@ -97,7 +100,7 @@ function brokenShards(before: ControlState, after: ControlState): Violation {
 /**
  * The sets of one shard: in-sync members have replicas, no node appears twice, none is stale (I15).
  */
-function brokenShard(state: ControlState, shard: Shard): Violation {
+function shardViolation(state: ControlState, shard: Shard): Violation {
   const replicas = replicasOf(shard);
   const holders = holdersOf(shard);
   const nodes = new Set(holders.map((member) => member.node));
@@ -125,7 +128,7 @@ function brokenShard(state: ControlState, shard: Shard): Violation {
 }
 
 /** I6: epochs only grow, and (shard, epoch) has one primary. */
-function brokenStep(
+function transitionViolation(
   before: Shard,
   after: Shard,
   index: { before: number; after: number },
@@ -147,7 +150,7 @@ function brokenStep(
 }
 
 /** I12: the ranges partition the slots. */
-function brokenSlots(before: readonly Shard[], after: readonly Shard[]): Violation {
+function slotsViolation(before: readonly Shard[], after: readonly Shard[]): Violation {
   if (after === before || after.length === 0) return undefined;
   const same = after.every((shard, id) => shard.slots === before[id]?.slots);
   if (same && after.length === before.length) return undefined;
@@ -159,14 +162,14 @@ function brokenSlots(before: readonly Shard[], after: readonly Shard[]): Violati
   return next === slotCount ? undefined : `I12: the shards end at slot ${next - 1}`;
 }
 
-function brokenOperations(before: ControlState, after: ControlState): Violation {
+function operationsViolation(before: ControlState, after: ControlState): Violation {
   const isSame = after.operations === before.operations;
   if (after.shards === before.shards && isSame) return undefined;
-  return (isSame ? undefined : brokenUnderWay(after)) ?? brokenPending(after);
+  return (isSame ? undefined : inProgressViolation(after)) ?? pendingViolation(after);
 }
 
 /** Three places record whether an operation has ended; they must agree. */
-function brokenUnderWay({ operations, underWay }: ControlState): Violation {
+function inProgressViolation({ operations, underWay }: ControlState): Violation {
   let open = 0;
   for (const operation of operations.values()) {
     const { id, phase } = operation;
@@ -182,7 +185,7 @@ function brokenUnderWay({ operations, underWay }: ControlState): Violation {
 }
 
 /** Handovers and their shards must refer to each other, and a shard has one move at a time. */
-function brokenPending(state: ControlState): Violation {
+function pendingViolation(state: ControlState): Violation {
   let pending = 0;
   for (const shard of state.shards) {
     if (shard.pendingOp === undefined) continue;
@@ -218,7 +221,7 @@ function brokenPending(state: ControlState): Violation {
   return pending === 0 ? undefined : "no shard refers to a running operation";
 }
 
-function brokenNamespaces(before: ControlState, after: ControlState): Violation {
+function namespacesViolation(before: ControlState, after: ControlState): Violation {
   if (after.namespaces === before.namespaces) return undefined;
   const usedIds = Math.max(before.appliedIndex, before.namespaceIdFloor);
   const newIds = new Set<number>();
@@ -245,7 +248,7 @@ function brokenNamespaces(before: ControlState, after: ControlState): Violation 
   return undefined;
 }
 
-function brokenNodes(before: ControlState, after: ControlState): Violation {
+function nodesViolation(before: ControlState, after: ControlState): Violation {
   if (after.nodes === before.nodes) return undefined;
   for (const [id, earlier] of before.nodes) {
     const node = after.nodes.get(id);
@@ -255,7 +258,7 @@ function brokenNodes(before: ControlState, after: ControlState): Violation {
   return undefined;
 }
 
-function brokenBounds(state: ControlState): Violation {
+function boundsViolation(state: ControlState): Violation {
   const { history, losses, requests, operations, shards, namespaces, nodes, users } = state;
   if (users.size > limits.usersMax) return "too many users";
   if (history.length > limits.historyRowsMax) return "too many history rows";

@@ -62,7 +62,7 @@ export function sourceOf(cluster: Cluster, shard: Shard): Source {
 export function isConfirmed(shard: Shard, chosen: PlainOffer): boolean {
   return (shard.recoverySet ?? []).every(({ node }) => {
     const offer = offersOf(shard).find(({ by }) => by.node === node);
-    return offer !== undefined && isSound(offer) && offer.last <= chosen.last;
+    return offer !== undefined && isIntact(offer) && offer.last <= chosen.last;
   });
 }
 
@@ -103,13 +103,13 @@ function unrepairable(
   best: Offer | undefined,
 ): NodeId[] {
   const ofMembers = responses.filter(({ by }) => isMember(shard, by.node));
-  if (ofMembers.some((offer) => offer.isWhole && isSound(offer))) return [];
+  if (ofMembers.some((offer) => offer.isWhole && isIntact(offer))) return [];
   return responses
     .filter((offer) => best === undefined || offer === best || ofMembers.includes(offer))
     .flatMap(({ by, problem, isFailed }) => (problem === undefined || isFailed ? [] : by.node));
 }
 
-function isSound({ last, isFailed, problem }: Offer): boolean {
+function isIntact({ last, isFailed, problem }: Offer): boolean {
   return last > 0 && !isFailed && problem === undefined;
 }
 

@@ -130,9 +130,9 @@ export class Journals {
   }
 
   /** Call this after the replicas have received a new control state. */
-  follow(state: ControlState, before: ControlState, now: Instant): void {
+  reconfigure(state: ControlState, before: ControlState, now: Instant): void {
     if (state.shards !== before.shards || state.nodes !== before.nodes)
-      this.recoveries.follow(state, now);
+      this.recoveries.reconfigure(state, now);
     if (this.recoveries.isBusy) this.#scheduleMaintenance();
     if (state.namespaces === before.namespaces) return;
     for (const { journal } of this.#options.copies.values()) {

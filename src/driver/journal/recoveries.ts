@@ -99,7 +99,7 @@ export class Recoveries {
   /**
    * Call this once the replicas have applied a new shard map, so that closed shards write nothing.
    */
-  follow(state: ControlState, now: Instant): void {
+  reconfigure(state: ControlState, now: Instant): void {
     const { shards, nodes } = state;
     for (const [id, attempt] of this.#attempts) {
       if (shards[id]?.recovery?.since === attempt.since) continue;

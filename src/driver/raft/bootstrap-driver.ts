@@ -145,7 +145,7 @@ export class BootstrapDriver {
       }
       case "give-up":
         this.#reportLoss(step);
-        this.#store(promiseBatch(step), () => this.#bootstrap?.gaveUp(step));
+        this.#store(promiseBatch(step), () => this.#bootstrap?.onPromised(step));
         return;
       case "begin":
         this.#begin(step.voters);

@@ -54,7 +54,7 @@ export class HomeVotes {
    * Asks the leader to place voters for a future home region. `done` receives the unmet
    * requirement, or an empty string once the region may become home. Repeat the call until then.
    */
-  ask(home: string, deadline: Instant, done: (missing: string) => void): void {
+  request(home: string, deadline: Instant, done: (missing: string) => void): void {
     const { self, calls, leader } = this.#options;
     const to = leader();
     if (to === undefined) done("there is no Raft leader");

@@ -43,7 +43,7 @@ export type RaftDriverOptions = {
   /** Default: {@link defaultCompaction}. */
   readonly compaction: CompactionPolicy | undefined;
   /** Whether this process must currently neither send nor handle Raft messages. */
-  readonly isSilent: () => boolean;
+  readonly isMuted: () => boolean;
   readonly onRole: (role: RoleState) => void;
   /** Schedules a call of `settle`. */
   readonly wake: () => void;
@@ -329,7 +329,7 @@ export class RaftDriver {
   }
 
   #send(messages: readonly RaftMessage[]): void {
-    if (messages.length > 0 && this.#options.isSilent()) return;
+    if (messages.length > 0 && this.#options.isMuted()) return;
     for (const message of messages) {
       if (!this.#mayReceive(message)) continue;
       const payload = encodeMessage(message);

@@ -83,8 +83,8 @@ type Reply = { readonly code: AttemptCode; readonly result: CommandResult | unde
 export class Submitter {
   readonly #options: SubmitterOptions;
   #turn = 0;
-  /** The number of {@link offer} calls in flight. */
-  #offers = 0;
+  /** The number of {@link submitOnce} calls in flight. */
+  #unansweredCount = 0;
 
   constructor(options: SubmitterOptions) {
     this.#options = options;
@@ -119,15 +119,15 @@ export class Submitter {
    * while no leader is known, or `limits.offersMax` others are unanswered. Retrying faster than a
    * busy leader responds would overwhelm it.
    */
-  offer(command: Command, basisIndex: number): void {
+  submitOnce(command: Command, basisIndex: number): void {
     const { clock, leader, self } = this.#options;
     const to = leader();
-    if (to === undefined || this.#offers >= limits.offersMax) return;
-    this.#offers++;
+    if (to === undefined || this.#unansweredCount >= limits.offersMax) return;
+    this.#unansweredCount++;
     const logged = { requestId: undefined, basisIndex, at: clock.wall(), command };
     const deadline = after(clock.now(), attemptMs);
     const settle: Settle = () => {
-      this.#offers--;
+      this.#unansweredCount--;
     };
     if (to === self) this.#proposeHere(logged, this.#withDeadline(deadline, settle));
     else

@@ -34,11 +34,11 @@ export class VoterAbsences {
       return id !== this.#self && node?.state === "ACTIVE" && node.storeId !== storeId;
     });
     const others = voters.filter((one) => one.id !== this.#self && !wiped.includes(one));
-    const isAway = (id: NodeId): boolean => {
+    const isAbsent = (id: NodeId): boolean => {
       const lastContactAt = peers.find((peer) => peer.id === id)?.lastContactAt;
       return lastContactAt === undefined || lastContactAt < after(now, -unresponsiveMs);
     };
-    const away = others.map(({ id }) => id).filter(isAway);
+    const away = others.map(({ id }) => id).filter(isAbsent);
     for (const id of this.#since.keys()) if (!away.includes(id)) this.#since.delete(id);
     for (const id of away) if (!this.#since.has(id)) this.#since.set(id, now);
     // A drained node is not awaited.

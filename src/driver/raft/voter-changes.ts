@@ -94,7 +94,7 @@ export class VoterChanges {
    * Sends a voter change to the leader. `done` gets an error, or undefined once the change is in
    * the log.
    */
-  ask(
+  request(
     request: ControlPlaneRequest,
     deadline: Instant,
     done: (error: CacheError | undefined) => void,

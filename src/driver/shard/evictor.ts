@@ -91,7 +91,7 @@ export class Evictor {
   }
 
   #mustEvict(): boolean {
-    return this.#engine.isCrowded || this.#memory.accounts.hasDebt;
+    return this.#engine.needsEviction || this.#memory.accounts.hasDebt;
   }
 
   #makeRoom(now: Instant): void {

@@ -16,7 +16,7 @@ export class FormerPrimaries {
   readonly #entries: FormerPrimary[] = [];
 
   /** Records the primaries that lose slots in a map change. The entries expire at `until`. */
-  follow(next: readonly Shard[], before: readonly Shard[], until: Instant): void {
+  reconfigure(next: readonly Shard[], before: readonly Shard[], until: Instant): void {
     for (const was of before) {
       const is = next[was.id];
       if (is === was || was.primary === undefined) continue;

@@ -68,7 +68,7 @@ export class LinkRecords {
   }
 
   /** Call it as primary whenever the namespaces or the shard's slots may have changed. */
-  follow({ namespaces, clusterVersion }: ControlState, { lo, hi }: SlotRange): void {
+  reconfigure({ namespaces, clusterVersion }: ControlState, { lo, hi }: SlotRange): void {
     this.#linked = linkedIn(namespaces);
     this.#hasLinkState = clusterVersion >= linkStateSince;
     const share = Math.floor((retainedBytesTotal / slotCount) * (hi - lo + 1));

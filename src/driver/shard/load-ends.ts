@@ -43,8 +43,8 @@ export class LoadEnds {
   }
 
   /** Remembers each slot's former primaries for as long as a load may run with their permits. */
-  follow(next: readonly Shard[], before: readonly Shard[], now: Instant): void {
-    this.#formerPrimaries.follow(next, before, after(now, 2 * limits.loadLeaseMsMax));
+  reconfigure(next: readonly Shard[], before: readonly Shard[], now: Instant): void {
+    this.#formerPrimaries.reconfigure(next, before, after(now, 2 * limits.loadLeaseMsMax));
   }
 
   /** Frees a load's permit locally, or else at the recent primaries of its key's slot. */

@@ -66,7 +66,7 @@ export class LockGuard {
   }
 
   /** Call this after every change of the control state. */
-  follow(state: ControlState, before: ControlState, now: Instant): void {
+  reconfigure(state: ControlState, before: ControlState, now: Instant): void {
     if (state.namespaces !== before.namespaces) this.#raisedAt = longAgo;
     if (state.shards === before.shards) return;
     const seenAt = new Map<Epoch, Instant>();

@@ -91,7 +91,7 @@ const newLane = (): Lane => ({
  */
 const startMsMin = limits.defaultDeadlineMs + 100;
 /** The share of its remaining time that a request may spend here. */
-const waitShare = 0.7;
+const waitFraction = 0.7;
 const restartsMax = 3;
 const checkMs = 50;
 const smallOutcomeBytes = 64 * 1024;
@@ -185,7 +185,7 @@ export class LongSteps {
     key: Key,
     { primary, request, call }: Omit<Waiting<Request>, "until">,
   ): void {
-    const until = after(call.now, (deadlineOf(call) - call.now) * waitShare);
+    const until = after(call.now, (deadlineOf(call) - call.now) * waitFraction);
     this.begun++;
     call.onLong?.();
     if (queue.add({ primary, request, call, until }, key)) this.#watchDeadlines();

@@ -38,7 +38,7 @@ export type ReclaimerOptions = {
   /** Frees dead items of one replica and checks about `max`. Returns how many it freed. */
   readonly reclaim: (shard: ShardId, max: number) => number;
   /** Runs one maintenance step of the engine. Returns false when there is nothing to do. */
-  readonly tidy: () => boolean;
+  readonly maintain: () => boolean;
   /** Whether a write waits for the memory of dead items. Default: never. */
   readonly isUrgent?: () => boolean;
   readonly clock: Clock;
@@ -76,19 +76,19 @@ export class Reclaimer {
    * @param ticks the number of ticks that this call covers, which exceeds one when idle
    */
   tick(ticks = 1): void {
-    const { clock, tidy } = this.#options;
+    const { clock, maintain } = this.#options;
     if (!this.#isIdle) this.#ticks += ticks;
     const steps = Math.floor(this.#ticks / ticksPerStep);
     this.#ticks %= ticksPerStep;
     if (steps > 0) this.#step(steps * replicasPerStep);
     const until = after(clock.now(), maintenanceMs);
-    this.#needsMaintenance = tidy();
+    this.#needsMaintenance = maintain();
     for (
       let done = 1;
       done < maintenanceStepsMax && this.#needsMaintenance && clock.now() < until;
       done++
     ) {
-      this.#needsMaintenance = tidy();
+      this.#needsMaintenance = maintain();
     }
   }
 

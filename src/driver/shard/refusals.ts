@@ -15,7 +15,7 @@ export function overloaded(): CacheError {
 }
 
 /** The error for a write whose primary changed while it waited for eviction. */
-export function movedMeanwhile(): CacheError {
+export function movedWhileWaiting(): CacheError {
   return new CacheError("STALE_EPOCH", "the primary changed while the write awaited eviction");
 }
 

@@ -61,7 +61,7 @@ export class ReplicaReports {
       const { lostCount, ...fields } = loss;
       const message = "unreplicated writes of a former primary were lost";
       const event = { level: "warn", message, fields, counts: { lostCount } } as const;
-      this.events.note(shard, event, clock.now());
+      this.events.record(shard, event, clock.now());
     }
     for (const event of ready.events) this.#record(shard, event);
     for (const dropped of ready.dropped) {
@@ -77,7 +77,7 @@ export class ReplicaReports {
       if (hasMember(shard.inSync, member)) continue;
       const fields = { member: memberText(member) };
       const message = "replicas left the in-sync set";
-      this.events.note(shard.id, { level: "warn", message, fields }, now);
+      this.events.record(shard.id, { level: "warn", message, fields }, now);
     }
   }
 
@@ -85,7 +85,7 @@ export class ReplicaReports {
     const { clock, metrics } = this.#options;
     metrics.count("holdfast_invalid_items_dropped_total", items);
     const message = "dropped items with invalid tags that an older release stored";
-    this.events.note(shard, { level: "warn", message, counts: { items } }, clock.now());
+    this.events.record(shard, { level: "warn", message, counts: { items } }, clock.now());
   }
 
   /** Whether a loss record still needs this process's count. None does after a handover. */
@@ -108,18 +108,18 @@ export class ReplicaReports {
         const { keysFetched } = event;
         metrics.count("holdfast_rewind_keys_fetched_total", keysFetched);
         const message = "replicas rolled back diverged writes";
-        this.events.note(shard, { level: "info", message, counts: { keysFetched } }, now);
+        this.events.record(shard, { level: "info", message, counts: { keysFetched } }, now);
         return;
       }
       case "needs-full": {
         const message = "replicas need a full resynchronization";
         const level =
           event.reason === "cannot-apply" || event.reason === "no-room" ? "warn" : "info";
-        this.events.note(shard, { level, message, fields: { reason: event.reason } }, now);
+        this.events.record(shard, { level, message, fields: { reason: event.reason } }, now);
         return;
       }
       default:
-        this.events.note(shard, { level: "debug", message: event.kind }, now);
+        this.events.record(shard, { level: "debug", message: event.kind }, now);
     }
   }
 }

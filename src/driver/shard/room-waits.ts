@@ -4,7 +4,7 @@
 import { after, type Instant, longAgo } from "../../base/time.js";
 import type { CacheError } from "../../model/cache-error.js";
 import { WaitQueue } from "../../model/wait-queue.js";
-import { movedMeanwhile } from "./refusals.js";
+import { movedWhileWaiting } from "./refusals.js";
 import type { ShardCall } from "./shard-call.js";
 
 /** The number of writes retried at a time. If memory is short, every attempt may fail. */
@@ -56,7 +56,7 @@ export class RoomWaits {
   /** Retries the oldest writes. Those that still do not fit rejoin the end of the queue. */
   retry(now: Instant): void {
     for (const { call, again } of this.#waiting.take(undefined, retriesMax)) {
-      if (!again({ ...call, now })) call.respond({ ok: false, error: movedMeanwhile() });
+      if (!again({ ...call, now })) call.respond({ ok: false, error: movedWhileWaiting() });
     }
   }
 

@@ -240,7 +240,7 @@ export class ShardDriver {
     if (newEpoch || !this.#isPrimary()) this.#flushes.restart();
     if (!this.#isPrimary()) this.#configs.retire();
     else {
-      this.#links.follow(state, shard.slots);
+      this.#links.reconfigure(state, shard.slots);
       if (newEpoch) this.#recordOutage(shard, state, now);
       if (newEpoch) this.#loads.beginEpoch(shard.takeover, now);
       this.logConfigs(state, now);
@@ -262,7 +262,7 @@ export class ShardDriver {
    */
   logConfigs(state: ControlState, now: Instant, latest?: LatestUpdate): void {
     if (!this.replica.isPrimary()) return;
-    this.#links.follow(state, this.#slots());
+    this.#links.reconfigure(state, this.#slots());
     const records = this.#configs.take(state, this.#slots(), latest);
     if (records.length > 0) this.#append(records, now);
     const journaled = this.#record && this.#gate.missingRecord(state, this.#record);

@@ -32,7 +32,7 @@ export class ShardEvents {
    * Records an event of a shard.
    * @param event events with different `fields` are logged separately; `counts` are added up
    */
-  note(
+  record(
     shard: ShardId,
     event: {
       readonly level: Level;

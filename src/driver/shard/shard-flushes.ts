@@ -60,15 +60,15 @@ export class ShardFlushes {
 
   /**
    * Begins batches, and returns those that may be sent.
-   * @param behind the write-behind namespaces
+   * @param writeBehind the write-behind namespaces
    */
-  take(behind: ReadonlySet<NamespaceId>, now: Instant): readonly ReadyFlush[] {
+  take(writeBehind: ReadonlySet<NamespaceId>, now: Instant): readonly ReadyFlush[] {
     const { store, mayServe, replica } = this.#options;
-    if ((behind.size === 0 && !store.hasDirty()) || !mayServe()) return none;
+    if ((writeBehind.size === 0 && !store.hasDirty()) || !mayServe()) return none;
     const ready: ReadyFlush[] = [];
-    for (const id of new Set([...store.dirtyNamespaces(), ...behind])) {
+    for (const id of new Set([...store.dirtyNamespaces(), ...writeBehind])) {
       const queue = this.#queueOf(id);
-      if (queue.isFree(now)) this.#begin(id, queue, behind.has(id), now);
+      if (queue.isFree(now)) this.#begin(id, queue, writeBehind.has(id), now);
       const batch = queue.due(replica.acked());
       const flush = this.#ready.get(queue);
       if (batch === undefined || flush === undefined) continue;
@@ -138,11 +138,11 @@ export class ShardFlushes {
     return queue;
   }
 
-  #begin(id: NamespaceId, queue: FlushQueue, isBehind: boolean, now: Instant): void {
+  #begin(id: NamespaceId, queue: FlushQueue, isWriteBehind: boolean, now: Instant): void {
     const { store, append, slots } = this.#options;
     const namespace = store.configOf(id)?.name;
     if (namespace === undefined) return;
-    const isFenced = store.isFenced(id) || !isBehind;
+    const isFenced = store.isFenced(id) || !isWriteBehind;
     const items: Pick<DirtyItem, "key" | "version">[] = [];
     const rows: FlushRow[] = [];
     let bytes = 0;

@@ -6,9 +6,9 @@
 import { bytesEqual } from "../../base/bytes.js";
 import { after, earlier, type Instant, later, longAgo } from "../../base/time.js";
 import { type KeyAddress, keyAddress } from "../../control/origin/key-address.js";
-import { loadMsMax } from "../../control/origin/lender.js";
 import type { LoadEnd, Origin } from "../../control/origin/origin.js";
 import type { Origins } from "../../control/origin/origins.js";
+import { loadMsMax } from "../../control/origin/permit-grantor.js";
 import type { CacheError } from "../../model/cache-error.js";
 import { type DataRecord, recordsIn } from "../../model/data-record.js";
 import type { FillRequest, GetReply, Loaded, LoadRequest } from "../../model/data-request.js";

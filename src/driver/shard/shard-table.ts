@@ -164,7 +164,7 @@ export class ShardTable {
     this.#reclaimer = new Reclaimer({
       shards: () => this.#drivers.keys(),
       reclaim: (shard, max) => this.#drivers.get(shard)?.replica.sweep(max) ?? 0,
-      tidy: () => options.engine.tidy(),
+      maintain: () => options.engine.maintain(),
       isUrgent: () => this.room.waits.needsReclaiming(options.clock.now()),
       clock: options.clock,
       timers: options.timers,
@@ -198,7 +198,7 @@ export class ShardTable {
     this.isIdle = false;
     this.#allTickedAt = longAgo;
     this.#reports.losses = next.losses;
-    this.#options.locks.follow(next, before, now);
+    this.#options.locks.reconfigure(next, before, now);
     // Set the version before applying the map, since it affects what a new primary writes.
     this.#options.engine.setClusterVersion(next.clusterVersion);
     this.#frames.setClusterVersion(next.clusterVersion);
@@ -206,18 +206,18 @@ export class ShardTable {
       for (const driver of this.#drivers.values()) driver.changeSettings(next.settings);
     }
     if (next.namespaces !== before.namespaces) this.#options.origins.reconfigure(next, now);
-    const follow = (): void => this.#followMap(next, before, now);
+    const follow = (): void => this.#applyMap(next, before, now);
     if (this.#changesEpochs(next)) this.room.reassign(follow, now, this.#awaited.size > 0);
     else follow();
     this.memory.configure(next);
     if (next.namespaces !== before.namespaces) this.#recordNamespaces(before.namespaces);
     if (next.nodes !== before.nodes) this.#forgetRemoved(next);
-    this.journals.follow(next, before, now);
+    this.journals.reconfigure(next, before, now);
   }
 
-  #followMap(next: ControlState, before: ControlState, now: Instant): void {
+  #applyMap(next: ControlState, before: ControlState, now: Instant): void {
     if (next.shards !== before.shards) {
-      this.#options.loadEnds.follow(next.shards, before.shards, now);
+      this.#options.loadEnds.reconfigure(next.shards, before.shards, now);
       this.#mergeAll(next, now);
       this.#adoptRecovered(next, now);
     }
@@ -370,7 +370,7 @@ export class ShardTable {
   }
 
   /** Accounts for two ticks that a quiet node skips. */
-  pass(now: Instant): void {
+  skipTicks(now: Instant): void {
     this.#tickedAt = now;
     this.#quietTicks += 2;
   }

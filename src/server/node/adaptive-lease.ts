@@ -34,7 +34,7 @@ export function adaptLeases(
   let isChanging = false;
   let isEnded = false;
   const record = (lateMs: Duration, now: Instant): void => {
-    slowness.note(lateMs, now);
+    slowness.record(lateMs, now);
     if (lateMs >= suspectMs) watchUntil = after(now, watchMs);
   };
   const scheduleCheck = (now: Instant): void => {

@@ -221,7 +221,7 @@ export class AdminService {
     deadline: Instant,
     respond: (error: CacheError | undefined) => void,
   ): void {
-    this.#node.voters.ask(request, deadline, respond);
+    this.#node.voters.request(request, deadline, respond);
   }
 
   /** Creates a namespace from assignments by field name. */

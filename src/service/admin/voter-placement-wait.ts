@@ -56,7 +56,7 @@ export class VoterPlacementWait {
     wait.isQuerying = true;
     wait.nextAt = after(now, pollMs);
     const deadline = earlier(wait.until, after(now, requestMs));
-    this.#node.voters.home.ask(wait.home, deadline, (missing) => {
+    this.#node.voters.home.request(wait.home, deadline, (missing) => {
       wait.isQuerying = false;
       wait.missing = missing;
       if (missing === "") this.#end(wait, missing);

@@ -90,7 +90,7 @@ export class ShardedEngine {
   readonly #reclaimer = new Reclaimer({
     shards: () => this.stores.map((store) => store.shard),
     reclaim: (shard, max) => this.#sweep(shard, max),
-    tidy: () => this.engine.tidy(),
+    maintain: () => this.engine.maintain(),
     clock: systemClock,
     timers: nodeTimers,
   });

@@ -165,13 +165,13 @@ export class World {
 
   /** Moves the items of split and merged shards, and evicts any excess. */
   moveItems(): void {
-    while (this.engine.tidy());
+    while (this.engine.maintain());
     this.settle();
   }
 
   settle(): void {
     let evicted = 1;
-    while (this.engine.isCrowded && evicted > 0) {
+    while (this.engine.needsEviction && evicted > 0) {
       evicted = 0;
       for (const at of this.#leading) {
         const evictions = this.#store(at).overflow(1000);

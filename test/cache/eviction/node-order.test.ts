@@ -109,7 +109,7 @@ describe("the node-wide eviction order", () => {
     for (const [at, key] of keys("k", 8000).entries()) world.set(at, key, 10);
     for (const store of world.stores) world.configure(store, { maxItems: 1000, eviction: "lru" });
     for (let turn = 0; turn < 30; turn++) world.settle();
-    expect([world.held().items, world.engine.isCrowded]).toEqual([8000, false]);
+    expect([world.held().items, world.engine.needsEviction]).toEqual([8000, false]);
     world.clean();
     world.settle();
     expect(world.held().items).toBe(1000);
@@ -212,7 +212,7 @@ describe("the node-wide eviction order", () => {
     for (const key of cold) world.set(1, key, 10);
     for (const key of warm) world.set(0, key, 10);
     const at = world.split(0);
-    for (let step = 0; step < steps; step++) world.engine.tidy();
+    for (let step = 0; step < steps; step++) world.engine.maintain();
     for (const key of keys("new", 2000)) world.set(at(key), key, 10);
     // Each half's share of the items awaiting transfer is rounded down.
     expect(world.evicted.length).toBeGreaterThanOrEqual(1999);
@@ -231,7 +231,7 @@ describe("the node-wide eviction order", () => {
     const world = new World(count, present);
     const changes: ((at: number) => void)[] = [
       (at) => world.become(at, random.pick(["primary", "primary", "backup", "released"] as const)),
-      () => world.engine.tidy(),
+      () => world.engine.maintain(),
       () => {
         present = config();
         for (const store of world.stores) {

@@ -10,12 +10,12 @@ it.each([6, 600])("returns each of %i reservations once, at its current location
   for (const [at, slot] of slots.entries()) {
     reservations.add({ content: at % 3, slot, first: firsts[at] ?? none });
   }
-  const follows = slots.map((slot, at) => reservations.follow(slot, moved[at] ?? none));
+  const follows = slots.map((slot, at) => reservations.onMoved(slot, moved[at] ?? none));
   expect(new Set(follows)).toEqual(new Set([true]));
   const taken = slots.map((_, at) => reservations.take("slot", at % 3));
   expect(taken.map((slot) => slot % 3)).toEqual(slots.map((_, at) => at % 3));
   expect(taken.toSorted()).toEqual(moved);
   expect(reservations.take("slot", 0)).toBe(none);
-  expect(reservations.follow(3000 as Handle, 4000 as Handle)).toBe(false);
+  expect(reservations.onMoved(3000 as Handle, 4000 as Handle)).toBe(false);
   expect(slots.map((_, at) => reservations.take("first", at % 3)).toSorted()).toEqual(firsts);
 });

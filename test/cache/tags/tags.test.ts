@@ -183,7 +183,7 @@ describe("other replicas", () => {
       store?.checkInvariants();
     }
     for (const id of [0, 1]) shard.engine.drop(shardId(id));
-    while (shard.engine.tidy());
+    while (shard.engine.maintain());
     expect(shard.engine.bytesHeld()).toBeLessThanOrEqual(4 * pageBytes);
   });
 });

@@ -21,7 +21,7 @@ class Harness {
   }
 
   get silence(): number {
-    return this.detector.silence(member);
+    return this.detector.sinceContact(member);
   }
 }
 
@@ -83,7 +83,7 @@ describe("the failure detector", () => {
     bench.detector.recordContact(member);
     bench.run(500);
     expect(bench.detector.knows(other)).toBe(false);
-    expect(bench.detector.silence(other)).toBe(0);
+    expect(bench.detector.sinceContact(other)).toBe(0);
     bench.detector.recordContact(other);
     expect(bench.silence).toBe(500);
     bench.detector.forget(member);

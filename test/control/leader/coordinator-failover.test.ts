@@ -110,7 +110,7 @@ describe("the lease freeze", () => {
     const from = world.now;
     world.holdReads = true;
     world.holdProposals = true;
-    world.node("n1").holder.giveUp();
+    world.node("n1").holder.relinquish();
     world.beat();
     expect(world.heldProposals).toMatchObject([{ command: { fence: { node: "n1" } } }]);
     // A round does not start immediately after the previous one.
@@ -233,7 +233,7 @@ describe("the wait of a new primary", () => {
     const second = world.node(world.shard(0).primary?.node ?? "");
     expect(second.id).not.toBe(first.id);
     // The node relinquishes its lease immediately, so there is no need to wait for it.
-    second.holder.giveUp();
+    second.holder.relinquish();
     world.run(600, () => world.commands("failover").length > 2);
     const third = world.node(world.shard(0).primary?.node ?? "");
     expect([first.id, second.id]).not.toContain(third.id);
@@ -262,7 +262,7 @@ describe("a new leader", () => {
     // The node relinquishes to the new leader, which does not know the old leader's grants.
     world.lead();
     const electedAt = world.now;
-    world.node("n1").holder.giveUp();
+    world.node("n1").holder.relinquish();
     world.node("n1").hears = false;
     world.run(2500, () => world.servers(shard ?? -1).some((node) => node !== "n1"));
     expect(world.now - electedAt).toBeGreaterThanOrEqual(fullLease(world.state.settings));
@@ -306,7 +306,7 @@ describe("surrendering a lease", () => {
     const world = stableCluster();
     const [shard] = primariesOn(world, "n1");
     const from = world.now;
-    world.node("n1").holder.giveUp();
+    world.node("n1").holder.relinquish();
     world.run(400, () => world.servers(shard ?? -1).length > 0);
     expect(world.servers(shard ?? -1)).not.toEqual(["n1"]);
     expect(world.now - from).toBeLessThan(200);
@@ -317,7 +317,7 @@ describe("surrendering a lease", () => {
   it("results in a new lease if there is no successor", () => {
     const world = stableCluster({ settings: { copies: 1 } });
     const [shard] = primariesOn(world, "n1");
-    world.node("n1").holder.giveUp();
+    world.node("n1").holder.relinquish();
     world.run(100);
     expect(world.servers(shard ?? -1)).toEqual(["n1"]);
     expect(world.commands("failover")).toHaveLength(1);
@@ -327,10 +327,10 @@ describe("surrendering a lease", () => {
     const world = stableCluster();
     const node = world.node("n1");
     const state = () => world.state.nodes.get(node.id)?.state;
-    node.holder.giveUp();
+    node.holder.relinquish();
     world.run(3000);
     expect(state()).toBe("ACTIVE");
-    node.holder.giveUp();
+    node.holder.relinquish();
     world.run(1000);
     expect(state()).toBe("DRAINING");
     expect(primariesOn(world, "n1")).toEqual([]);
@@ -344,9 +344,9 @@ describe("surrendering a lease", () => {
     const world = stableCluster();
     const node = world.node("n1");
     const state = () => world.state.nodes.get(node.id)?.state;
-    node.holder.giveUp();
+    node.holder.relinquish();
     world.run(3000);
-    node.holder.giveUp();
+    node.holder.relinquish();
     world.run(1000);
     expect(state()).toBe("DRAINING");
     world.lead();
@@ -359,9 +359,9 @@ describe("surrendering a lease", () => {
   it("does not end an operator's drain", () => {
     const world = stableCluster();
     const node = world.node("n1");
-    node.holder.giveUp();
+    node.holder.relinquish();
     world.run(3000);
-    node.holder.giveUp();
+    node.holder.relinquish();
     world.run(1000);
     const drain = { state: "DRAINING", resting: false, reason: "asked" } as const;
     world.commit({ kind: "set-node-state", node: node.member, ...drain });
@@ -373,7 +373,7 @@ describe("surrendering a lease", () => {
     const world = stableCluster();
     for (const turn of [1, 2, 3]) {
       for (const node of world.nodes.values()) {
-        node.holder.giveUp();
+        node.holder.relinquish();
         world.run(500 * turn);
       }
     }
@@ -384,7 +384,7 @@ describe("surrendering a lease", () => {
   it("respects the drain limit when all nodes surrender at once", () => {
     const world = stableCluster();
     for (let turn = 0; turn < 2; turn++) {
-      for (const node of world.nodes.values()) node.holder.giveUp();
+      for (const node of world.nodes.values()) node.holder.relinquish();
       world.run(3000);
     }
     const drained = [...world.state.nodes.values()].filter(({ state }) => state === "DRAINING");

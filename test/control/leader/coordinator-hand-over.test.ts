@@ -75,7 +75,7 @@ describe("a node that is shutting down", () => {
     world.node("n1").releases = false;
     world.run(200);
     const from = world.now;
-    world.node("n1").holder.giveUp();
+    world.node("n1").holder.relinquish();
     world.run(400, () => primariesOn(world, "n1").length === 0);
     expect(primariesOn(world, "n1")).toEqual([]);
     expect(world.now - from).toBeLessThan(200);

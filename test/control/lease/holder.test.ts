@@ -169,7 +169,7 @@ describe("surrendering a lease", () => {
     const bench = new Harness();
     bench.confirm(bench.beat().heartbeatSeq);
     const inFlight = bench.beat().heartbeatSeq;
-    bench.holder.giveUp();
+    bench.holder.relinquish();
     expect(bench.holds()).toBe(false);
     expect(bench.confirm(inFlight)).toBe("gave-up");
     expect(bench.holds()).toBe(false);
@@ -182,7 +182,7 @@ describe("surrendering a lease", () => {
   it("is repeated only until a later heartbeat is confirmed", () => {
     const bench = new Harness();
     bench.beat();
-    bench.holder.giveUp();
+    bench.holder.relinquish();
     expect(bench.beat().gaveUpThrough).toBe(1);
     const { heartbeatSeq, gaveUpThrough } = bench.beat();
     expect(gaveUpThrough).toBe(1);

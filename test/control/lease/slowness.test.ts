@@ -10,7 +10,7 @@ function withDelays(...lateMs: number[]) {
   const slowness = new Slowness();
   lateMs.forEach((late, second) => {
     for (let at = 0; at < 1000; at += 50) {
-      slowness.note(at === 500 ? late : 3, (second * 1000 + at) as Instant);
+      slowness.record(at === 500 ? late : 3, (second * 1000 + at) as Instant);
     }
   });
   return { slowness, now: (lateMs.length * 1000) as Instant };

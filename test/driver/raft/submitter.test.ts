@@ -93,7 +93,7 @@ it("does not flood a slow leader with retries", () => {
   const { submitter, asked, run } = strandedNode([leader], leader);
   const offerAll = () => {
     for (let shard = 0; shard < 1600; shard++) {
-      submitter.offer({ kind: "delete-namespace", name: `${shard}` }, 0);
+      submitter.submitOnce({ kind: "delete-namespace", name: `${shard}` }, 0);
     }
   };
   // Repeat as often as shards retry unapplied proposals.

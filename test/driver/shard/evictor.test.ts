@@ -9,7 +9,7 @@ it("replicates evictions before the write that waited for them", () => {
   const events: string[] = [];
   const log = (event: string): boolean => events.push(event) > 0;
   const ignore = (): void => undefined;
-  const engine = { isCrowded: true, finishEviction: ignore };
+  const engine = { needsEviction: true, finishEviction: ignore };
   const victim = { trim: () => events.length === 0 && log("evict") };
   const memory = { settle: ignore, accounts: { forgetRequests: ignore } };
   const drivers = new Map([[shardId(0), victim as never]]);

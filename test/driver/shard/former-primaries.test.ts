@@ -14,7 +14,7 @@ const map = (...shards: [string | undefined, number, number][]) =>
 function trackMaps(...maps: Shard[][]) {
   const tracker = new FormerPrimaries();
   for (const [at, next] of maps.entries()) {
-    tracker.follow(next, maps[at - 1] ?? [], (100 * at) as Instant);
+    tracker.reconfigure(next, maps[at - 1] ?? [], (100 * at) as Instant);
   }
   return (slot: number, now = 0) => [...tracker.of(slot as Slot, now as Instant)];
 }

@@ -39,7 +39,7 @@ function node(dead: Map<ShardId, number>, costMs = (_freed: number) => 0, share 
       longestMs = Math.max(longestMs, worked - began);
       return freed;
     },
-    tidy: () => false,
+    maintain: () => false,
     clock: { now: () => instant(now + worked), wall: () => now },
     timers: {
       after: (delay, work) => {
@@ -117,7 +117,7 @@ it("keeps up with eight thousand sets a second whose sizes change", () => {
   const reclaimer = new Reclaimer({
     shards: () => [],
     reclaim: () => 0,
-    tidy: engine.tidy,
+    maintain: engine.maintain,
     clock: { now: () => instant(0), wall: () => 0 },
     timers: { after: () => ({ cancel: () => undefined }), soon: () => undefined },
   });

@@ -56,7 +56,7 @@ export class Episode {
         shard = this.#random.pick(this.#shards);
         const kind = this.#swarm.nextKind(this.#random);
         const node = this.#random.pick(this.#nodes);
-        if (kind === "tidy") node.engine.tidy();
+        if (kind === "tidy") node.engine.maintain();
         else if (kind === "starve") node.isStarved = !node.isStarved;
         else shard.step(kind);
         if (this.#steps % every === 0 || this.#steps === steps) {
@@ -73,7 +73,7 @@ export class Episode {
   /** Frees the dead items, then all shards, and checks that nothing leaks. */
   #end(): void {
     for (const shard of this.#shards) shard.sweepAll();
-    for (const { engine } of this.#nodes) while (engine.tidy());
+    for (const { engine } of this.#nodes) while (engine.maintain());
     const held = this.#shards.flatMap(({ copies }) =>
       copies.stores().flatMap((one) => one.stats()),
     );
@@ -82,7 +82,7 @@ export class Episode {
     same("Σ footprint of all nodes", used, bytes);
     for (const { copies } of this.#shards) copies.dropAll();
     for (const { engine } of this.#nodes) {
-      while (engine.tidy());
+      while (engine.maintain());
       same("bytes used without a shard", engine.bytesUsed(), 0);
       same("segments of the index without a shard", engine.segmentsHeld(), 0);
       check("memory is given back", engine.bytesHeld() <= sparePages * this.#swarm.pageBytes);

@@ -39,7 +39,7 @@ const handOverPauseMs: Duration = 1000;
 type ReleaseItem = ReleaseRequest["items"][number];
 
 /** The actions found by one pass over all shards. */
-type Findings = {
+type PlannedActions = {
   /** Grouped by reason. */
   readonly begin: Map<string, BeginHandOver["items"][number][]>;
   readonly transfer: Transfer["items"][number][];
@@ -84,7 +84,7 @@ export class HandOvers {
     cluster: LeaderView,
     proposals: ProposalTracker,
   ): readonly { readonly to: NodeId; readonly message: ReleaseRequest }[] {
-    const findings: Findings = {
+    const actions: PlannedActions = {
       begin: new Map(),
       transfer: [],
       split: [],
@@ -103,24 +103,24 @@ export class HandOvers {
       if (primary?.live !== true) continue;
       const operation = handOverOf(cluster.state.operations, shard);
       if (operation !== undefined) {
-        const isOver = this.#drive(shard, { operation, primary }, cluster, findings);
+        const isOver = this.#drive(shard, { operation, primary }, cluster, actions);
         const { id } = primary.record;
         if (isOver) releasing.set(id, (releasing.get(id) ?? 0) - 1);
       } else {
         const [move, split] = [moves.get(shard.id), splits.get(shard.id)];
         const facts = { primary, load, releasing, led, move, split, home };
-        this.#begin(shard, facts, cluster, findings);
+        this.#begin(shard, facts, cluster, actions);
       }
     }
     this.#forgetEnded(cluster);
     this.#handingOver = new Set(
       cluster.roster.all
         .filter(({ member }) => cluster.roster.isLeaving(member))
-        .filter(({ record }) => (releasing.get(record.id) ?? 0) > 0 || isAsked(record, led))
+        .filter(({ record }) => (releasing.get(record.id) ?? 0) > 0 || awaitsDrain(record, led))
         .map(({ record }) => record.id),
     );
-    propose(findings, proposals);
-    return [...findings.requests].map(([to, items]) => ({
+    propose(actions, proposals);
+    return [...actions.requests].map(([to, items]) => ({
       to,
       message: { kind: "release-request", items },
     }));
@@ -131,7 +131,7 @@ export class HandOvers {
     shard: Shard,
     { operation, primary }: { operation: HandOverRecord; primary: RosterEntry },
     cluster: LeaderView,
-    findings: Findings,
+    actions: PlannedActions,
   ): boolean {
     const { roster, state, time } = cluster;
     const { id, to } = operation;
@@ -150,20 +150,20 @@ export class HandOvers {
     if (ready && released !== undefined && !isMerged) {
       const { lastSequence } = released;
       // A primary releases a shard to itself in order to split it.
-      if (sameMember(to, shard.primary)) findings.split.push({ expect, lastSequence });
-      else findings.transfer.push({ expect, to, lastSequence });
+      if (sameMember(to, shard.primary)) actions.split.push({ expect, lastSequence });
+      else actions.transfer.push({ expect, to, lastSequence });
       return true;
     }
     if (cannotSucceed) {
-      findings.abort.push({ expect });
+      actions.abort.push({ expect });
       this.#pausedUntil.set(shard.id, after(time.now, handOverPauseMs));
       return true;
     }
     if (time.hasPassed(after(this.#requestedAt.get(id) ?? longAgo, state.settings.heartbeatMs))) {
       this.#requestedAt.set(id, time.now);
-      const requests = findings.requests.get(primary.record.id) ?? [];
+      const requests = actions.requests.get(primary.record.id) ?? [];
       requests.push({ shard: shard.id, epoch: shard.epoch, operation: id, to });
-      findings.requests.set(primary.record.id, requests);
+      actions.requests.set(primary.record.id, requests);
     }
     return false;
   }
@@ -172,7 +172,7 @@ export class HandOvers {
     shard: Shard,
     { primary, load, releasing, led, move, split, home }: Beginning,
     cluster: LeaderView,
-    findings: Findings,
+    actions: PlannedActions,
   ): void {
     const pausedUntil = this.#pausedUntil.get(shard.id);
     if (pausedUntil !== undefined && !cluster.time.hasPassed(pausedUntil)) return;
@@ -195,18 +195,18 @@ export class HandOvers {
           : failsBack !== undefined
             ? "failback to the home region"
             : "its node is draining";
-      this.#add(shard, target, reason, findings);
+      this.#add(shard, target, reason, actions);
     } else if (!isDraining && mayBeSplit(shard, split, move)) {
       releasing.set(from, underWay + 1);
       // A handover to the primary itself: the released shard is then split.
-      this.#add(shard, primary.member, `operation ${split?.id} splits it`, findings);
+      this.#add(shard, primary.member, `operation ${split?.id} splits it`, actions);
     }
   }
 
-  #add(shard: Shard, target: Member, reason: string, findings: Findings): void {
-    const items = findings.begin.get(reason) ?? [];
+  #add(shard: Shard, target: Member, reason: string, actions: PlannedActions): void {
+    const items = actions.begin.get(reason) ?? [];
     items.push({ expect: expectationOf(shard), to: target });
-    findings.begin.set(reason, items);
+    actions.begin.set(reason, items);
   }
 
   #forgetEnded({ state, time }: LeaderView): void {
@@ -230,7 +230,10 @@ function mayBeSplit(
   return split !== undefined && move?.phase !== "moving" && shard.joining.length === 0;
 }
 
-function propose({ begin, transfer, split, abort }: Findings, proposals: ProposalTracker): void {
+function propose(
+  { begin, transfer, split, abort }: PlannedActions,
+  proposals: ProposalTracker,
+): void {
   const scope = (items: readonly { readonly expect: ShardExpectation }[]) => ({
     shards: items.map(({ expect }) => expect.shard),
     nodes: [],
@@ -273,7 +276,7 @@ function releasesByNode({ state }: LeaderView, proposals: ProposalTracker): Map<
 }
 
 /** Whether the node has primaries and is not draining yet. */
-function isAsked({ id, state }: NodeRecord, led: ReadonlyMap<NodeId, number>): boolean {
+function awaitsDrain({ id, state }: NodeRecord, led: ReadonlyMap<NodeId, number>): boolean {
   return state === "ACTIVE" && led.has(id);
 }
 

@@ -18,7 +18,7 @@ export class MovePace {
    * How many more moves of a rebalance or drain may begin now. Slow moves and moves that wait for a
    * node do not count.
    */
-  room(moves: readonly MoveRecord[], cluster: LeaderView): number {
+  capacity(moves: readonly MoveRecord[], cluster: LeaderView): number {
     const { state, roster, slow } = cluster;
     const active = roster.active.map(({ member }) => member);
     const underWay = moves.filter(
@@ -31,7 +31,7 @@ export class MovePace {
         // A move to a node that is down or temporarily drained may stall indefinitely.
         hasMember(active, to),
     );
-    return this.#pace.room(
+    return this.#pace.capacity(
       underWay.map(({ id }) => id),
       cluster,
     );
@@ -45,7 +45,7 @@ export class Pace {
   #pausedUntil: readonly Instant[] = [];
 
   /** Returns how many more transfers may start now. */
-  room(underWay: readonly number[], { roster, time }: LeaderView): number {
+  capacity(underWay: readonly number[], { roster, time }: LeaderView): number {
     const began = new Map(underWay.map((id) => [id, this.#began.get(id) ?? time.now]));
     const pauses = [...this.#began]
       .filter(([id]) => !began.has(id))

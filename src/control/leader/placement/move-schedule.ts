@@ -34,7 +34,7 @@ export class MoveSchedule {
     const moves = movesByShard(underWay);
     for (const id of this.#awaySince.keys()) if (!underWay.has(id)) this.#awaySince.delete(id);
     const all = [...moves.values()];
-    const room = this.#pace.room(all, cluster);
+    const room = this.#pace.capacity(all, cluster);
     if (all.length > 0) {
       joinTargets(all, room, cluster, proposals);
       this.#cancelUnreachable(all, cluster, proposals);

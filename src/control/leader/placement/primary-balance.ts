@@ -61,7 +61,7 @@ export class PrimaryBalance {
       isAwaited ||
       handOvers.length < state.underWay.size ||
       !state.shards.every((shard) => roster.isServed(shard));
-    const room = this.#pace.room(
+    const room = this.#pace.capacity(
       handOvers.map(({ id }) => id),
       cluster,
     );

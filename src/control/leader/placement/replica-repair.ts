@@ -204,7 +204,7 @@ export class ReplicaRepair {
     const { state, roster, time } = cluster;
     const { heartbeatMs } = state.settings;
     const requests = new Map<NodeId, DropItem[]>();
-    let room = this.#leavingRoom(cluster);
+    let room = this.#dropQuota(cluster);
     for (const shard of state.shards) {
       const requested = this.#requested.get(shard.id);
       if (requested !== undefined) {
@@ -232,7 +232,7 @@ export class ReplicaRepair {
   }
 
   /** How many more replicas of leaving nodes may be dropped now. */
-  #leavingRoom({ state, roster, time }: LeaderView): number {
+  #dropQuota({ state, roster, time }: LeaderView): number {
     let [left, underWay] = [0, 0];
     for (const shard of state.shards) {
       const leaving = shard.inSync.find(
@@ -263,8 +263,8 @@ export class ReplicaRepair {
     const move = this.#moves.get(shard.id);
     // A move temporarily adds a surplus replica; the one to drop is its source.
     if (move?.what === "copy") {
-      const isThere = hasMember(shard.inSync, move.to);
-      return isThere ? spare.find((member) => sameMember(member, move.from)) : undefined;
+      const isPresent = hasMember(shard.inSync, move.to);
+      return isPresent ? spare.find((member) => sameMember(member, move.from)) : undefined;
     }
     const excess = this.#excess(shard, spare, state);
     const requested = excess.find((member) => this.#wasRequested(shard, member));

@@ -15,7 +15,7 @@ const topic = "left-out";
 /** Tracks, for one leader term, the regions that writes may have to stop waiting for. */
 export class ExcludedRegions {
   /** When each shard's in-sync replicas became confined to one region. */
-  readonly #aloneSince = new Map<ShardId, Instant>();
+  readonly #singleRegionSince = new Map<ShardId, Instant>();
 
   plan({ state, time }: LeaderView, proposals: ProposalTracker): void {
     const { home, survive, copies, leftOut, regionPatienceMs } = state.settings;
@@ -24,8 +24,10 @@ export class ExcludedRegions {
       new Set(inSync.flatMap(({ node }) => state.nodes.get(node)?.region ?? []));
     const alone = state.shards.filter((shard) => shard.epoch > 0 && regionsOf(shard).size < 2);
     const ids = new Set(alone.map(({ id }) => id));
-    for (const id of this.#aloneSince.keys()) if (!ids.has(id)) this.#aloneSince.delete(id);
-    for (const id of ids) if (!this.#aloneSince.has(id)) this.#aloneSince.set(id, time.now);
+    for (const id of this.#singleRegionSince.keys())
+      if (!ids.has(id)) this.#singleRegionSince.delete(id);
+    for (const id of ids)
+      if (!this.#singleRegionSince.has(id)) this.#singleRegionSince.set(id, time.now);
     if (proposals.isTopicBusy(topic)) return;
     const propose = (regions: string, reason: string): void =>
       proposals.propose(
@@ -38,7 +40,7 @@ export class ExcludedRegions {
       return;
     }
     const overdue = alone.filter(({ id }) => {
-      return time.hasPassed(after(this.#aloneSince.get(id) ?? time.now, regionPatienceMs));
+      return time.hasPassed(after(this.#singleRegionSince.get(id) ?? time.now, regionPatienceMs));
     });
     // ⚑ one-region-goes-on
     if (overdue.length === 0) return;

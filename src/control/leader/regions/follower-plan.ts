@@ -13,7 +13,7 @@ import type { ProposalTracker } from "../proposals.js";
 import type { LeaderView } from "../roster.js";
 import { FollowerArrivals } from "./follower-arrivals.js";
 import { type AddedFollower, spreadFollowers } from "./follower-spread.js";
-import { FollowingRegion } from "./following-region.js";
+import { ReadReplicaRegion } from "./read-replica-region.js";
 
 type Change = ChangeFollowers["items"][number];
 
@@ -77,7 +77,7 @@ export class FollowerPlan {
    */
   #drops(
     shard: Shard,
-    regions: readonly FollowingRegion[],
+    regions: readonly ReadReplicaRegion[],
     { time, roster }: LeaderView,
   ): { readonly drop: readonly Member[]; readonly awaited: readonly Member[] } {
     const drop: Member[] = [];
@@ -105,13 +105,13 @@ export class FollowerPlan {
 
   /** Moves read replicas, a few shards at a time, off nodes that have far more than their share. */
   #spread(
-    regions: readonly FollowingRegion[],
+    regions: readonly ReadReplicaRegion[],
     cluster: LeaderView,
     proposals: ProposalTracker,
   ): void {
     const { state, time } = cluster;
     const slow = [...this.#spareSince].filter(([, at]) => time.hasPassed(after(at, slowMs)));
-    const room = this.#pace.room([...this.#spareSince.keys()], cluster);
+    const room = this.#pace.capacity([...this.#spareSince.keys()], cluster);
     // Moves of replicas come first.
     if (state.underWay.size > 0 || slow.length > 0 || proposals.isTopicBusy(topic)) return;
     const added: AddedFollower[] = [];
@@ -145,7 +145,7 @@ function isFree(shard: Shard, { roster }: LeaderView, proposals: ProposalTracker
 function regionsOf(
   { state, roster }: LeaderView,
   lost: ReadonlySet<NodeId>,
-): readonly FollowingRegion[] {
+): readonly ReadReplicaRegion[] {
   const byRegion = new Map<string, NodeRecord[]>();
   for (const { record } of roster.active) {
     const nodes = byRegion.get(record.region) ?? [];
@@ -153,7 +153,7 @@ function regionsOf(
     nodes.push(record);
   }
   return [...byRegion].map(
-    ([region, nodes]) => new FollowingRegion({ region, nodes, state, lost }),
+    ([region, nodes]) => new ReadReplicaRegion({ region, nodes, state, lost }),
   );
 }
 

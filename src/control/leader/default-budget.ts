@@ -9,7 +9,7 @@ import type { ProposalTracker } from "./proposals.js";
 const topic = "first-budget";
 
 /** Raises the first namespace's budget as far as the nodes allow, unless an operator has set it. */
-export function planFirstBudget(state: ControlState, proposals: ProposalTracker): void {
+export function planDefaultBudget(state: ControlState, proposals: ProposalTracker): void {
   const first = state.namespaces.get(defaultNamespaceName);
   if (first === undefined || proposals.isTopicBusy(topic)) return;
   const { config, name, version } = first;

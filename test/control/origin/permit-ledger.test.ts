@@ -3,8 +3,8 @@
 import { expect, it } from "vitest";
 import { Random } from "../../../src/base/random.js";
 import { type Instant, instant, longAgo } from "../../../src/base/time.js";
-import { PermitLedger } from "../../../src/control/origin/loans.js";
 import { Origins } from "../../../src/control/origin/origins.js";
+import { PermitLedger } from "../../../src/control/origin/permit-ledger.js";
 import { defaultSettings } from "../../../src/model/settings.js";
 import { Machine } from "../machine.js";
 

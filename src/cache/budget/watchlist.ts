@@ -21,7 +21,7 @@ export class BudgetWatchlist {
   add(namespace: Namespace): void {
     const { budget } = namespace;
     if (budget.isShared) {
-      if (namespace.isCrowded()) this.#common.overBudget.add(budget);
+      if (namespace.needsEviction()) this.#common.overBudget.add(budget);
       return;
     }
     if (namespace.mayBeOverBudget) return;
@@ -39,17 +39,17 @@ export class BudgetWatchlist {
     const { overBudget } = this.#common;
     if (this.#own.length === 0 && overBudget.size === 0) return this.#own;
     this.#own = this.#own.filter((namespace) => {
-      const isCrowded = namespace.droppedAt === 0 && namespace.isCrowded();
-      if (!isCrowded) namespace.budget.endWait();
-      namespace.mayBeOverBudget = isCrowded && !namespace.budget.isShared;
+      const needsEviction = namespace.droppedAt === 0 && namespace.needsEviction();
+      if (!needsEviction) namespace.budget.endWait();
+      namespace.mayBeOverBudget = needsEviction && !namespace.budget.isShared;
       return namespace.mayBeOverBudget;
     });
-    const suspects = [...this.#own];
+    const candidates = [...this.#own];
     for (const budget of overBudget) {
       const namespace = this.#namespaces.get(budget.namespace);
-      if (namespace?.budget === budget && namespace.isCrowded()) suspects.push(namespace);
+      if (namespace?.budget === budget && namespace.needsEviction()) candidates.push(namespace);
     }
-    return suspects;
+    return candidates;
   }
 
   /**

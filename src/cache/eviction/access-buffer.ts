@@ -22,7 +22,7 @@ export class AccessBuffer {
     return this.count === usesMax;
   }
 
-  note(item: Handle, hash: number): void {
+  record(item: Handle, hash: number): void {
     this.items[this.count] = item;
     this.hashes[this.count++] = hash;
   }

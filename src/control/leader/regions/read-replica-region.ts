@@ -29,7 +29,7 @@ export type Replaced = {
 };
 
 /** A region that can host read replicas, for one planning pass. */
-export class FollowingRegion {
+export class ReadReplicaRegion {
   readonly nodes: readonly NodeRecord[];
   readonly #options: FollowingRegionOptions;
   readonly #wanted: number;

@@ -9,11 +9,11 @@ import { type Member, memberText } from "../../model/shard-map.js";
 import type { Heartbeat, OriginGrant } from "../lease/message.js";
 import type { ControlState } from "../state/control-state.js";
 import { isEligible } from "../state/registry.js";
-import { PermitLedger } from "./loans.js";
+import { PermitLedger } from "./permit-ledger.js";
 import { permitsOf } from "./shares.js";
 
 type Namespace = {
-  readonly loans: PermitLedger;
+  readonly ledger: PermitLedger;
   /** The longest load timeout under the current or an earlier setting. */
   longestMs: Duration;
 };
@@ -47,7 +47,7 @@ export class PermitGrantor {
       // Cap the time, since each process that relayed it has added a margin.
       const max = fullLease(settings) + loadMsMax(existing.longestMs, settings);
       const until = after(now, Math.min(stretched(lostMs, settings), max));
-      existing.loans.onReport(name, { report, heardSeq, lost: { permits, until } }, nodes);
+      existing.ledger.onReport(name, { report, heardSeq, lost: { permits, until } }, nodes);
     }
   }
 
@@ -64,8 +64,8 @@ export class PermitGrantor {
       if (isEligible(state.nodes, member)) continue;
       this.#members.delete(name);
       const begunBy = later(now, leaseEnd(member));
-      for (const { loans, longestMs } of this.#namespaces.values()) {
-        loans.ended(name, after(begunBy, loadMsMax(longestMs, state.settings)));
+      for (const { ledger, longestMs } of this.#namespaces.values()) {
+        ledger.ended(name, after(begunBy, loadMsMax(longestMs, state.settings)));
       }
     }
   }
@@ -74,8 +74,8 @@ export class PermitGrantor {
   grants({ node, incarnation, heartbeatSeq }: Heartbeat, now: Instant): readonly OriginGrant[] {
     const name = memberText({ node, incarnation });
     const grants: OriginGrant[] = [];
-    for (const [namespace, { loans }] of this.#namespaces) {
-      const grant = loans.grant(name, heartbeatSeq, now);
+    for (const [namespace, { ledger }] of this.#namespaces) {
+      const grant = ledger.grant(name, heartbeatSeq, now);
       if (grant === undefined) continue;
       const { permits, lost } = grant;
       const lostMs = lost.permits === 0 ? 0 : Math.ceil(lost.until - now);
@@ -91,7 +91,7 @@ export class PermitGrantor {
       // A new budget has no outstanding permits.
       if (present === undefined) this.#open(id, config, longAgo);
       else {
-        present.loans.total = permitsOf(config);
+        present.ledger.total = permitsOf(config);
         present.longestMs = Math.max(present.longestMs, config.originTimeoutMs);
       }
       if (permitsOf(config) > 0) namespaceIds.add(id);
@@ -103,8 +103,8 @@ export class PermitGrantor {
   #open(id: NamespaceId, config: NamespaceConfig, unknownUntil: Instant): void {
     const total = permitsOf(config);
     if (total === 0) return;
-    const loans = new PermitLedger(total, unknownUntil);
-    this.#namespaces.set(id, { loans, longestMs: config.originTimeoutMs });
+    const ledger = new PermitLedger(total, unknownUntil);
+    this.#namespaces.set(id, { ledger, longestMs: config.originTimeoutMs });
   }
 }
 
