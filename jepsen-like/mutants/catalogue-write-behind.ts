@@ -156,7 +156,7 @@ export const writeBehindMutants: readonly Mutant[] = [
     name: "counts-from-before-the-fence",
     rule: "PROTOCOL §14 a dependent write uses no value loaded before the fence",
     at: "base-from-behind-the-fence",
-    change: valued("isThere"),
+    change: valued("isCached"),
     test: items,
   },
   {

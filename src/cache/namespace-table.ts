@@ -172,16 +172,16 @@ export class NamespaceTable {
    * @param mayEvict false during a handover. Other shards then cannot evict a namespace's excess,
    * so it leaves the shared budget.
    */
-  setPrimary(leads: boolean, mayEvict = true): void {
-    if (leads === this.#isPrimary && mayEvict === this.#mayEvict) return;
-    for (const id of leads ? [] : this.#idle.keys()) this.#countIdle(id, -1);
-    const begins = leads && !this.#isPrimary;
-    this.#isPrimary = leads;
+  setPrimary(isPrimary: boolean, mayEvict = true): void {
+    if (isPrimary === this.#isPrimary && mayEvict === this.#mayEvict) return;
+    for (const id of isPrimary ? [] : this.#idle.keys()) this.#countIdle(id, -1);
+    const begins = isPrimary && !this.#isPrimary;
+    this.#isPrimary = isPrimary;
     this.#mayEvict = mayEvict;
     for (const id of begins ? this.#idle.keys() : []) this.#countIdle(id, 1);
     for (const used of this.#used.values()) {
-      used.setPrimary(leads, mayEvict);
-      if (!leads || (!mayEvict && used.fillsShare)) this.#leaveBudget(used);
+      used.setPrimary(isPrimary, mayEvict);
+      if (!isPrimary || (!mayEvict && used.fillsShare)) this.#leaveBudget(used);
       else if (used.droppedAt === 0) used.moveTo(this.#budgets().of(used.id));
     }
   }
@@ -213,9 +213,9 @@ export class NamespaceTable {
   }
 
   clear(): void {
-    const leads = this.#isPrimary;
+    const isPrimary = this.#isPrimary;
     this.leaveBudgets();
-    this.#isPrimary = leads;
+    this.#isPrimary = isPrimary;
     this.#idle.clear();
     this.#used.clear();
     this.#recent = undefined;

@@ -198,8 +198,8 @@ export class Namespace {
    * Sets whether its replica is the primary, so that its items may be in the node's order.
    * @param mayEvict whether it may log records, too
    */
-  setPrimary(leads: boolean, mayEvict: boolean): void {
-    this.#isPrimary = leads;
+  setPrimary(isPrimary: boolean, mayEvict: boolean): void {
+    this.#isPrimary = isPrimary;
     this.#mayEvict = mayEvict;
     this.#updateOrder();
   }

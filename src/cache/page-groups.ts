@@ -14,10 +14,10 @@ type Group = {
   /** The owning item's key; undefined if the item is absent. */
   root: Uint8Array | undefined;
   /** The last sequence when the owning item was removed; undefined if it never arrived. */
-  leftAt: Sequence | undefined;
+  removedAt: Sequence | undefined;
   /** The number of stored pages, and an upper bound on their page numbers. */
   count: number;
-  top: number;
+  highestPage: number;
 };
 
 /** The pages of one shard's items, grouped by key prefix. */
@@ -37,25 +37,25 @@ export class PageGroups {
 
   /**
    * Records a new page, which may arrive before its item.
-   * @param leftAt the source shard's information about the owning item
+   * @param removedAt when the owning item was removed, for a page migrated from another shard
    */
-  entered(namespace: Namespace, key: Uint8Array, leftAt?: Sequence): void {
+  addPage(namespace: Namespace, key: Uint8Array, removedAt?: Sequence): void {
     const id = pagesIdIn(key);
     let group = this.#groups.get(id);
     if (group === undefined) {
       group = this.#add(namespace, key.slice(0, id.length), id);
-      group.leftAt = leftAt;
+      group.removedAt = removedAt;
       this.#orphans.add(group);
     }
     group.count++;
-    group.top = Math.max(group.top, pageNumberIn(key));
+    group.highestPage = Math.max(group.highestPage, pageNumberIn(key));
   }
 
-  left(key: Uint8Array): void {
+  removePage(key: Uint8Array): void {
     const group = this.#groups.get(pagesIdIn(key));
     if (group === undefined) return;
     group.count--;
-    this.#forgetEmpty(group);
+    this.#dropIfEmpty(group);
   }
 
   /** Records the arrival of an item with pages. */
@@ -63,7 +63,7 @@ export class PageGroups {
     const text = pagesIdIn(id);
     const group = this.#groups.get(text) ?? this.#add(namespace, id.slice(), text);
     group.root = root.slice();
-    group.leftAt = undefined;
+    group.removedAt = undefined;
     this.#orphans.delete(group);
   }
 
@@ -72,14 +72,14 @@ export class PageGroups {
     const group = this.#groups.get(pagesIdIn(id));
     if (group?.root === undefined || !bytesEqual(group.root, root)) return;
     group.root = undefined;
-    group.leftAt = last;
+    group.removedAt = last;
     this.#orphans.add(group);
-    this.#forgetEmpty(group);
+    this.#dropIfEmpty(group);
   }
 
   /** Call this once all items have arrived: any group still without an item is an orphan. */
   settle(last: Sequence): void {
-    for (const group of this.#orphans) group.leftAt ??= last;
+    for (const group of this.#orphans) group.removedAt ??= last;
   }
 
   /**
@@ -92,27 +92,27 @@ export class PageGroups {
     for (const group of this.#orphans) {
       if (visits >= max) break;
       // ⚑ pages-outlive-their-item
-      if (group.leftAt === undefined || group.leftAt > acked) continue;
+      if (group.removedAt === undefined || group.removedAt > acked) continue;
       visits += this.#freeSome(group, max - visits, free);
     }
     return visits;
   }
 
   /** Frees all pages of a namespace. */
-  forget(namespace: Namespace, free: (namespace: Namespace, key: Uint8Array) => void): void {
+  freeNamespace(namespace: Namespace, free: (namespace: Namespace, key: Uint8Array) => void): void {
     for (const group of [...this.#groups.values()]) {
       if (group.namespace !== namespace) continue;
       group.root = undefined;
       this.#freeSome(group, Number.POSITIVE_INFINITY, free);
-      this.#forgetEmpty(group);
+      this.#dropIfEmpty(group);
     }
   }
 
   /** Yields all possible page keys, some of which are absent. Used after a split. */
   *keys(): Generator<{ readonly namespace: Namespace; readonly key: Uint8Array }> {
     for (const group of this.#groups.values()) {
-      for (; group.count > 0 && group.top >= 0; group.top--) {
-        yield { namespace: group.namespace, key: pageKey(group.id, group.top) };
+      for (; group.count > 0 && group.highestPage >= 0; group.highestPage--) {
+        yield { namespace: group.namespace, key: pageKey(group.id, group.highestPage) };
       }
     }
   }
@@ -123,21 +123,28 @@ export class PageGroups {
   }
 
   #add(namespace: Namespace, id: Uint8Array, text: string): Group {
-    const group = { id, namespace, root: undefined, leftAt: undefined, count: 0, top: -1 };
+    const group = {
+      id,
+      namespace,
+      root: undefined,
+      removedAt: undefined,
+      count: 0,
+      highestPage: -1,
+    };
     this.#groups.set(text, group);
     return group;
   }
 
-  /** Returns how many pages it has looked for. */
+  /** Returns the number of page lookups. */
   #freeSome(group: Group, max: number, free: (of: Namespace, key: Uint8Array) => void): number {
     let visits = 0;
-    for (; visits < max && group.count > 0 && group.top >= 0; visits++) {
-      free(group.namespace, pageKey(group.id, group.top--));
+    for (; visits < max && group.count > 0 && group.highestPage >= 0; visits++) {
+      free(group.namespace, pageKey(group.id, group.highestPage--));
     }
     return visits;
   }
 
-  #forgetEmpty(group: Group): void {
+  #dropIfEmpty(group: Group): void {
     if (group.count > 0 || group.root !== undefined) return;
     this.#groups.delete(pagesIdIn(group.id));
     this.#orphans.delete(group);

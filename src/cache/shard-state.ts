@@ -258,7 +258,7 @@ export class ShardState {
   /** A page is dead if its item is dead or gone. */
   #isPageDead(namespace: Namespace, page: Handle): boolean {
     const group = this.pages.of(this.items.key(page));
-    if (group?.root === undefined) return group?.leftAt !== undefined;
+    if (group?.root === undefined) return group?.removedAt !== undefined;
     const root = this.find(namespace, group.root);
     return root === none || this.isDead(namespace, root);
   }
@@ -282,15 +282,15 @@ export class ShardState {
     this.skips.written(namespace, fields.tags);
     this.#timesOf(version, key).record(version, writtenAt);
     const hash = hash32(key, namespace.seed);
-    const present = this.find(namespace, key, hash);
-    if (present === none) {
+    const existing = this.find(namespace, key, hash);
+    if (existing === none) {
       const item = this.#add(namespace, key, hash, fields, version);
       if (this.isPage(namespace, item)) return;
       namespace.order.insert(item, this.hasEvaluated);
       namespace.sampler?.written(namespace, hash, item, writtenAt);
     } else {
-      this.notifyRemoval(present, undefined, writtenAt);
-      const item = this.#replace(namespace, present, key, hash, fields, version);
+      this.notifyRemoval(existing, undefined, writtenAt);
+      const item = this.#replace(namespace, existing, key, hash, fields, version);
       if (this.isPage(namespace, item)) return;
       namespace.recordUse(item);
       namespace.sampler?.written(namespace, hash, item, writtenAt);
@@ -323,13 +323,13 @@ export class ShardState {
     const fields = rare === undefined ? plain : { value: plain.value, stamp: plain.stamp, ...rare };
     this.#timesOf(version, key).record(version, writtenAt);
     const hash = hash32(key, namespace.seed);
-    const present = this.find(namespace, key, hash);
-    if (present === none) {
+    const existing = this.find(namespace, key, hash);
+    if (existing === none) {
       const item = this.#add(namespace, key, hash, fields, version);
       if (!this.isPage(namespace, item)) namespace.order.seed(item, frequency);
     } else {
-      const wasPersistent = this.items.expiresAt(present) === 0;
-      const item = this.#replace(namespace, present, key, hash, fields, version);
+      const wasPersistent = this.items.expiresAt(existing) === 0;
+      const item = this.#replace(namespace, existing, key, hash, fields, version);
       // A repeated item keeps its rank, but volatile orders must learn of an added or removed TTL.
       const hasChanged = wasPersistent !== (this.items.expiresAt(item) === 0);
       if (hasChanged && !this.isPage(namespace, item)) namespace.order.hit(item);
@@ -423,10 +423,10 @@ export class ShardState {
     const hash = this.items.keyHash(item);
     const isPage = this.isPage(from, item);
     // ⚑ kept-pages-await-their-item
-    const isAlone = isContinued && isPage && this.#hasItemLeft(item);
+    const isOrphan = isContinued && isPage && this.#isOwnerRemoved(item);
     // The owning item may have migrated first, and been removed by a record that can be rolled
     // back.
-    const leftAt = isAlone ? (Math.max(this.last, to.last) as Sequence) : undefined;
+    const removedAt = isOrphan ? (Math.max(this.last, to.last) as Sequence) : undefined;
     const pages = isPage ? undefined : this.#pagesOf(item);
     if (isPage) to.#ownPages(namespace);
     else to.own(namespace);
@@ -441,15 +441,15 @@ export class ShardState {
     this.#leave(from, item);
     if (retimed !== undefined) this.items.setExpiresAt(item, retimed.expiresAt);
     this.items.setOwner(item, isPage ? namespace.pageOwner : namespace.owner);
-    to.#enter(namespace, item, hash, leftAt);
+    to.#enter(namespace, item, hash, removedAt);
     this.accounts = accounts;
     to.accounts = theirs;
     if (pages !== undefined) to.pages.claim(namespace, pages, this.items.key(item));
     return true;
   }
 
-  #hasItemLeft(page: Handle): boolean {
-    return this.pages.of(this.items.key(page))?.leftAt !== undefined;
+  #isOwnerRemoved(page: Handle): boolean {
+    return this.pages.of(this.items.key(page))?.removedAt !== undefined;
   }
 
   /** Takes over all state of another shard, except its items. */
@@ -523,7 +523,7 @@ export class ShardState {
     this.holders[removed.owner] = undefined;
     this.memory.removeOwner(removed.owner);
     if (removed.pageOwner === 0) return;
-    this.pages.forget(removed, this.freePage);
+    this.pages.freeNamespace(removed, this.freePage);
     this.holders[removed.pageOwner] = undefined;
     this.memory.removeOwner(removed.pageOwner);
   }
@@ -533,10 +533,10 @@ export class ShardState {
    * replicas evict nothing.
    */
   chooseBudgets(): void {
-    const leads = this.isPrimary && this.rules.clusterVersion >= sharedBudgetsSince;
+    const isPrimary = this.isPrimary && this.rules.clusterVersion >= sharedBudgetsSince;
     // ⚑ released-gives-no-items
     const mayEvict = !this.isReleased;
-    this.namespaces.setPrimary(leads, mayEvict);
+    this.namespaces.setPrimary(isPrimary, mayEvict);
     this.watchlist.addAll();
   }
 
@@ -607,11 +607,11 @@ export class ShardState {
     return item;
   }
 
-  /** @param leftAt see {@link PageGroups.entered} */
-  #enter(namespace: Namespace, item: Handle, hash: number, leftAt?: Sequence): void {
+  /** @param removedAt see {@link PageGroups.addPage} */
+  #enter(namespace: Namespace, item: Handle, hash: number, removedAt?: Sequence): void {
     this.index.add(hash, item, this.items.endsAt(item));
     if (this.isPage(namespace, item)) {
-      this.pages.entered(namespace, this.items.key(item), leftAt);
+      this.pages.addPage(namespace, this.items.key(item), removedAt);
       return;
     }
     this.#account(namespace, hash, 0, this.items.bytes(item));
@@ -622,7 +622,7 @@ export class ShardState {
     const hash = this.items.keyHash(item);
     this.index.remove(hash, item);
     if (this.isPage(namespace, item)) {
-      this.pages.left(this.items.key(item));
+      this.pages.removePage(this.items.key(item));
       return;
     }
     const pages = this.#pagesOf(item);

@@ -510,12 +510,12 @@ export class CacheShardStore implements ShardStore {
     this.#sweeper.restart();
   }
 
-  setPrimary(leads: boolean, isReleased = false): void {
+  setPrimary(isPrimary: boolean, isReleased = false): void {
     const state = this.#state;
-    state.counts = leads;
-    if (leads === state.isPrimary && isReleased === state.isReleased) return;
-    if (leads !== state.isPrimary) state.primarySince = state.last;
-    state.isPrimary = leads;
+    state.counts = isPrimary;
+    if (isPrimary === state.isPrimary && isReleased === state.isReleased) return;
+    if (isPrimary !== state.isPrimary) state.primarySince = state.last;
+    state.isPrimary = isPrimary;
     state.isReleased = isReleased;
     state.chooseBudgets();
   }

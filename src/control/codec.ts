@@ -12,7 +12,7 @@ import {
   versionToWrite,
 } from "./commands/command.js";
 import { type ControlState, storedState } from "./state/control-state.js";
-import { underWayOf } from "./state/operation.js";
+import { inProgressOf } from "./state/operation.js";
 
 // For commands and states the number is the cluster version: see `versionNeeded`.
 const commandFormat = new VersionedFormat("a command", 1, loggedCommand);
@@ -63,6 +63,6 @@ export function decodeControlState(bytes: Uint8Array): ControlState {
   for (const [at, shard] of stored.shards.entries()) {
     if (shard.id !== at) throw new DecodeError(`expected shard ${at}, found ${shard.id}`);
   }
-  const underWay = underWayOf(stored.operations);
+  const underWay = inProgressOf(stored.operations);
   return { clusterVersion: versionNeeded(bytes), ...stored, underWay };
 }

@@ -16,7 +16,7 @@ export type IndirectProbeDriverOptions = {
 
 /** Identifies the responding process. */
 const presence = message(struct({ incarnation: counter<Incarnation>() }));
-const nothing = new Uint8Array();
+const emptyPayload = new Uint8Array();
 
 export class IndirectProbeDriver {
   readonly #options: IndirectProbeDriverOptions;
@@ -45,7 +45,7 @@ export class IndirectProbeDriver {
     const deadline = after(now, withinMs);
     for (const to of others) {
       const { decode } = presence;
-      calls.call({ to, method: "present", payload: nothing, deadline, decode }, (outcome) => {
+      calls.call({ to, method: "present", payload: emptyPayload, deadline, decode }, (outcome) => {
         if (outcome.kind === "answered") reached.push({ node: to, ...outcome.answer });
         if (--open === 0) notify();
       });

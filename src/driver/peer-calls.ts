@@ -32,7 +32,7 @@ export type CallHandler = (call: {
   readonly reply: (payload: Uint8Array) => void;
 }) => void;
 
-/** Append new methods: the position is the number on the wire. */
+/** Append new methods: each is encoded as its index. */
 const methods = [
   "data",
   "submit",

@@ -89,16 +89,16 @@ export class Registration {
   /** The incarnation of this process in a state; undefined while it is not registered. */
   incarnation(state: ControlState): Incarnation | undefined {
     const record = state.nodes.get(this.#options.self.id);
-    const mine = record?.bootId === this.#bootId ? record.incarnation : undefined;
-    if (mine !== undefined) {
+    const own = record?.bootId === this.#bootId ? record.incarnation : undefined;
+    if (own !== undefined) {
       this.#wasRegistered = true;
       this.#awaited = 0;
     }
-    if (mine === undefined && this.#wasRegistered) {
+    if (own === undefined && this.#wasRegistered) {
       // A delayed registration of an earlier process replaced this one: register as a new one.
       this.restart();
     }
-    return mine;
+    return own;
   }
 
   /** Registers if that is necessary. */

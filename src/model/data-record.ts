@@ -200,7 +200,7 @@ export const linkedNames = struct({
 });
 export type LinkedNames = ValueOf<typeof linkedNames>;
 
-/** Append new kinds: the position is the number in the log and in messages. */
+/** Append new kinds: the log and messages encode each as its index. */
 export const dataRecord = union({
   /** The first record of every epoch. */
   epoch: struct({ epoch: counter<Epoch>() }),

@@ -24,7 +24,7 @@ const envelope = { from: nodeName, fromStoreId: text<StoreId>(), to: nodeName, t
 const readToken = struct({ term, counter: counter() });
 export type ReadToken = ValueOf<typeof readToken>;
 
-/** Append new kinds: the position is the number on the wire. */
+/** Append new kinds: each is encoded as its index. */
 export const raftMessage = union({
   /** RequestVote. A pre-vote names the term in which the sender would campaign. */
   vote: struct({

@@ -129,10 +129,10 @@ export class RaftLog {
   firstDifferent(entries: readonly LogEntry[]): LogEntry | undefined {
     for (const entry of entries) {
       if (entry.index <= this.#purged.index) continue;
-      const mine = this.entryAt(entry.index);
-      if (mine === undefined || mine.term !== entry.term) return entry;
+      const own = this.entryAt(entry.index);
+      if (own === undefined || own.term !== entry.term) return entry;
       // I2: the same index and term identify the same entry.
-      const same = mine.kind === entry.kind && bytesEqual(mine.data, entry.data);
+      const same = own.kind === entry.kind && bytesEqual(own.data, entry.data);
       assert(same, () => `I2: one entry at index ${entry.index} of term ${entry.term}`);
     }
     return undefined;

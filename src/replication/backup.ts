@@ -273,8 +273,8 @@ export class Backup {
         }
         if (!this.#applyNext(this.#retainable(entry, true), now)) return;
       } else {
-        const ours = this.#data.log.find(entry.sequence);
-        if (ours !== undefined) assertSameRecord(ours, entry);
+        const local = this.#data.log.find(entry.sequence);
+        if (local !== undefined) assertSameRecord(local, entry);
       }
       previous = entry.sequence;
     }
@@ -341,15 +341,15 @@ export class Backup {
   #applyNext(entry: StreamRecord, now: Instant): boolean {
     const data = this.#data;
     const { record } = entry;
-    const ledLast = record.kind === "epoch" ? data.lastPrimaryEpoch : undefined;
+    const lastEpoch = record.kind === "epoch" ? data.lastPrimaryEpoch : undefined;
     try {
       // ⚑ only-primary-evicts
       data.apply(entry);
     } catch (error) {
       return this.#cannotApply(error, now);
     }
-    if (record.kind === "epoch" && ledLast !== undefined) {
-      this.#outbox.reportLoss({ fromEpoch: ledLast, toEpoch: record.epoch, lostCount: 0 });
+    if (record.kind === "epoch" && lastEpoch !== undefined) {
+      this.#outbox.reportLoss({ fromEpoch: lastEpoch, toEpoch: record.epoch, lostCount: 0 });
     }
     return true;
   }

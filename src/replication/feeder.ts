@@ -208,8 +208,8 @@ export class Feeder {
     for (const progress of this.#replicas) {
       if (!progress.isStreaming) continue;
       this.#sendRecords(progress, now);
-      const asks = isAckAwaited && progress.acked < this.#data.last;
-      if (asks) this.#sendAppend(progress, now);
+      const requestsAck = isAckAwaited && progress.acked < this.#data.last;
+      if (requestsAck) this.#sendAppend(progress, now);
       if (progress.state === "walking" && progress.next === this.#data.log.end) {
         sendChunks(progress, this.contextOf(progress, now));
       }
@@ -232,8 +232,8 @@ export class Feeder {
       if (this.#isCaughtUp(progress) && progress.ackedSent === this.#acked()) {
         if (this.#contacts.mayIdle(member, sentAt, now, heartbeatMs)) continue;
         // A process that is unresponsive for other shards counts as unresponsive for this one.
-        const silentSince = this.#contacts.unansweredSince(member);
-        if (silentSince !== undefined) progress.recordRequested(silentSince);
+        const unansweredSince = this.#contacts.unansweredSince(member);
+        if (unansweredSince !== undefined) progress.recordRequested(unansweredSince);
       }
       this.#sendAppend(progress, now);
     }

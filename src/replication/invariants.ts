@@ -15,10 +15,10 @@ export function assertUnderEpoch(messageEpoch: Epoch, present: Epoch): void {
 }
 
 /** I9: a sequence names one record on all replicas of a lineage. */
-export function assertSameRecord(ours: StreamEntry, theirs: StreamRecord): void {
+export function assertSameRecord(local: StreamEntry, theirs: StreamRecord): void {
   assert(
-    bytesEqual(ours.encoded, bytesOfRecord(theirs)),
-    () => `I9: two records have sequence ${ours.sequence}`,
+    bytesEqual(local.encoded, bytesOfRecord(theirs)),
+    () => `I9: two records have sequence ${local.sequence}`,
   );
 }
 

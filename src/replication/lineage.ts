@@ -26,7 +26,7 @@ export type Lineage = ValueOf<typeof lineage>;
 export type LineagePoint = { readonly lineage: Lineage; readonly last: Sequence };
 
 /**
- * The greatest sequence up to which both replicas hold the same records; undefined if they share no
+ * The highest sequence up to which both replicas hold the same records; undefined if they share no
  * epoch. An epoch has one primary and one beginning, so an equal epoch means an equal history.
  */
 export function lastCommon(a: LineagePoint, b: LineagePoint): Sequence | undefined {

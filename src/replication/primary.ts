@@ -246,9 +246,9 @@ export class Primary {
 
   receiveAck(from: Member, ack: Ack, now: Instant): void {
     const progress = this.#feeder.progressOf(from);
-    const wrong = this.#rejectionOf(ack, progress);
-    if (progress === undefined || wrong !== undefined) {
-      this.#outbox.drop(from, ack, wrong ?? "not-a-copy");
+    const problem = this.#rejectionOf(ack, progress);
+    if (progress === undefined || problem !== undefined) {
+      this.#outbox.drop(from, ack, problem ?? "not-a-copy");
       return;
     }
     this.#contacts.recordContact(from);

@@ -223,7 +223,7 @@ export class ReplicaData {
   #removesUnnamed(record: DataRecord): boolean {
     if (record.kind === "drop") return true;
     if (record.kind !== "config") return false;
-    const present = this.store.configOf(record.namespace);
-    return present !== undefined && record.generation > present.generation;
+    const existing = this.store.configOf(record.namespace);
+    return existing !== undefined && record.generation > existing.generation;
   }
 }

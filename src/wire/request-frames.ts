@@ -116,7 +116,7 @@ export type GetFields = {
   readonly near: boolean;
   /** For bounded reads, in milliseconds; undefined means the namespace's default. */
   readonly maxStalenessMs?: number | undefined;
-  /** The greatest sequence of the key's shard that the caller has written; 0 means none. */
+  /** The highest sequence of the key's shard that the caller has written; 0 means none. */
   readonly atLeast?: number;
   readonly load?: LoadFields | undefined;
   /** For reads from a replica: the number of GetRequest.Loader. */

@@ -188,8 +188,8 @@ function scoreOf(budget: Budget, account: RoomAccount, { holders, memory }: Shar
     const holder = holders[owner];
     if (holder === undefined) continue;
     const member = holder.namespace;
-    const isThere = member.host.accounts.includes(account);
-    if (!isThere || !member.order.suppliesVictims || member.evictableBytes() === 0) continue;
+    const isOnNode = member.host.accounts.includes(account);
+    if (!isOnNode || !member.order.suppliesVictims || member.evictableBytes() === 0) continue;
     donor = holder;
     sum.bytes += member.evictableBytes();
     sum.hot += member.hotBytes;

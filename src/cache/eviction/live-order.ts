@@ -202,14 +202,14 @@ export class LiveOrder implements EvictionOrder {
   }
 
   #visitBoth(visit: Visit, withExempt: boolean): void {
-    let enough = false;
+    let isDone = false;
     const until: Visit = (item) => {
-      enough = !visit(item);
-      return !enough;
+      isDone = !visit(item);
+      return !isDone;
     };
     for (const order of [this.#old, this.#order()]) {
-      if (!enough) order?.visit(until);
-      if (!enough && withExempt) order?.visitExempt?.(until);
+      if (!isDone) order?.visit(until);
+      if (!isDone && withExempt) order?.visitExempt?.(until);
     }
   }
 
@@ -220,13 +220,13 @@ export class LiveOrder implements EvictionOrder {
 
   visitHottest(visit: Visit): void {
     this.#settle();
-    let enough = false;
+    let isDone = false;
     const until: Visit = (item) => {
-      enough = !visit(item);
-      return !enough;
+      isDone = !visit(item);
+      return !isDone;
     };
     this.#order().visitHottest(until);
-    if (!enough) this.#old?.visitHottest(until);
+    if (!isDone) this.#old?.visitHottest(until);
   }
 
   mostUsed(): readonly number[] {

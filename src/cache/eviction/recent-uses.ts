@@ -4,24 +4,24 @@
 /** The number of accesses tracked, which also bounds the number of keys. */
 const usesRetained = 4096;
 const mask = usesRetained - 1;
-/** Counts are above the 32 bits of the hashes. */
+/** A count is packed above its 32-bit hash, so that one numeric sort ranks the keys. */
 const countUnit = 2 ** 32;
 
 export class RecentUses {
   readonly #hashes = new Uint32Array(usesRetained);
-  #noted = 0;
+  #count = 0;
 
   get tableBytes(): number {
     return this.#hashes.byteLength;
   }
 
   record(hash: number): void {
-    this.#hashes[this.#noted++ & mask] = hash;
+    this.#hashes[this.#count++ & mask] = hash;
   }
 
   /** The hashes of the keys, most used first. */
   mostUsed(): number[] {
-    const hashes = this.#hashes.slice(0, Math.min(this.#noted, usesRetained)).sort();
+    const hashes = this.#hashes.slice(0, Math.min(this.#count, usesRetained)).sort();
     const counted = new Float64Array(hashes.length);
     let keys = 0;
     for (let from = 0, to = 0; from < hashes.length; from = to) {

@@ -25,15 +25,15 @@ type Region = {
   readonly taken: Uint8Array;
 };
 
-const gone = new ArrayBuffer(0);
+const emptyBuffer = new ArrayBuffer(0);
 
 /** The regions, and which of their pages are in use. */
 export class Regions {
   /** Each region's memory and its bitmap of free slots. Empty for unused region numbers. */
-  readonly words: Uint32Array[] = [new Uint32Array(gone)];
-  readonly bytes: Uint8Array[] = [new Uint8Array(gone)];
-  readonly views: DataView[] = [new DataView(gone)];
-  readonly freeBits: Int32Array[] = [new Int32Array(gone)];
+  readonly words: Uint32Array[] = [new Uint32Array(emptyBuffer)];
+  readonly bytes: Uint8Array[] = [new Uint8Array(emptyBuffer)];
+  readonly views: DataView[] = [new DataView(emptyBuffer)];
+  readonly freeBits: Int32Array[] = [new Int32Array(emptyBuffer)];
   readonly #regions: (Region | undefined)[] = [undefined];
   readonly #memory: HeldMemory;
   readonly #pageBytes: number;
@@ -217,10 +217,10 @@ export class Regions {
     this.#memory.release(touched * this.#pageBytes);
     this.#regions[number] = undefined;
     this.#memory.freeBuffer(this.words[number]!.buffer);
-    this.words[number] = new Uint32Array(gone);
-    this.bytes[number] = new Uint8Array(gone);
-    this.views[number] = new DataView(gone);
-    this.freeBits[number] = new Int32Array(gone);
+    this.words[number] = new Uint32Array(emptyBuffer);
+    this.bytes[number] = new Uint8Array(emptyBuffer);
+    this.views[number] = new DataView(emptyBuffer);
+    this.freeBits[number] = new Int32Array(emptyBuffer);
     if (number === this.#evacuating) this.#evacuating = 0;
   }
 }

@@ -76,9 +76,9 @@ export class TagSkips implements TagSkipping {
   }
 
   build(last: Sequence, max: number): Sequence {
-    const present = this.#filter;
-    if (present !== undefined && present.size <= present.capacity) return noSequence;
-    const next = this.#next ?? this.#begin(Math.max(capacityMin, (present?.capacity ?? 0) / 2));
+    const existing = this.#filter;
+    if (existing !== undefined && existing.size <= existing.capacity) return noSequence;
+    const next = this.#next ?? this.#begin(Math.max(capacityMin, (existing?.capacity ?? 0) / 2));
     // A scan would store all deferred items at once.
     if (next.base !== noSequence || this.#host.deferred !== undefined) return next.base;
     this.#scan(next, max);

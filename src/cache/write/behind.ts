@@ -35,13 +35,13 @@ const unread: Evaluation = {
   insync: false,
 };
 
-export function decideBehind(
+export function decideWriteBehind(
   decision: Decision,
   target: Target,
   { key, ttl, change }: BehindRequest,
 ): Evaluation {
-  const wrong = checkTtl(ttl) ?? checkChange(change);
-  if (wrong !== undefined) return wrong;
+  const problem = checkTtl(ttl) ?? checkChange(change);
+  if (problem !== undefined) return problem;
   const isGone = change.kind === "delete";
   const isPlain = isGone || (change.kind === "set" && change.condition.kind === "none");
   // ⚑ base-is-known
@@ -82,9 +82,9 @@ function checkChange(change: BehindRequest["change"]): RequestRefusal | undefine
 function hasBase({ state, namespace, now }: Decision, { present, live }: Target): boolean {
   if (present === none) return false;
   if (state.isDirty(namespace, present)) return true;
-  const isThere = live !== none || staleness(state, namespace, present, now) === "negative";
+  const isCached = live !== none || staleness(state, namespace, present, now) === "negative";
   // ⚑ base-from-behind-the-fence
-  return isThere && state.dirty.isFenced(namespace.id);
+  return isCached && state.dirty.isFenced(namespace.id);
 }
 
 /** The rejection of a write when too many changes are waiting for the origin. */
@@ -92,15 +92,15 @@ function backlogRefusal(
   { state, namespace }: Decision,
   { key, value, isGone }: DirtyRecord,
 ): RequestRefusal | undefined {
-  const waiting = state.dirty.sizeOf(namespace.id);
+  const backlog = state.dirty.sizeOf(namespace.id);
   const before = state.dirty.get(namespace.id, key);
-  const items = waiting.items + (before === undefined ? 1 : 0);
-  const bytes = waiting.bytes - (before?.bytes ?? 0) + dirtyBytes(key, value, isGone);
+  const items = backlog.items + (before === undefined ? 1 : 0);
+  const bytes = backlog.bytes - (before?.bytes ?? 0) + dirtyBytes(key, value, isGone);
   // ⚑ dirty-is-bounded
-  const isTooMuch = items > 1 && bytes > namespace.share.bytes * dirtyFraction;
-  if (items <= limits.dirtyItemsMax && !isTooMuch) return undefined;
+  const isOverLimit = items > 1 && bytes > namespace.share.bytes * dirtyFraction;
+  if (items <= limits.dirtyItemsMax && !isOverLimit) return undefined;
   const text =
-    `this shard has ${waiting.items} unflushed items of namespace ` + `${namespace.settings.name}`;
+    `this shard has ${backlog.items} unflushed items of namespace ` + `${namespace.settings.name}`;
   return refuse("ORIGIN_BUSY", `write-behind backlog is full: ${text}; check the origin worker`);
 }
 

@@ -9,7 +9,7 @@ import type { Evaluation, EvaluationContext, MutationRequest } from "../../model
 import { codedResult, type StepProgram } from "../../model/step.js";
 import { none } from "../eviction/item-access.js";
 import type { ShardState } from "../shard-state.js";
-import { decideBehind } from "./behind.js";
+import { decideWriteBehind } from "./behind.js";
 import { Decision, stillDirty, type Writer } from "./decision.js";
 import { decideFill } from "./fill.js";
 import { decideDelete, decideInvalidation } from "./invalidate.js";
@@ -54,8 +54,8 @@ function decide(
   const { state, namespace } = decision;
   if (request.kind === "step") return decideStep(decision, request, request.program ?? program);
   if (request.kind === "invalidate") return decideInvalidation(decision, request);
-  const wrongKey = checkKey(request.key);
-  if (wrongKey !== undefined) return wrongKey;
+  const keyProblem = checkKey(request.key);
+  if (keyProblem !== undefined) return keyProblem;
   const target = decision.target(request.key);
   const isWrite = request.kind === "set" || request.kind === "increment";
   // ⚑ dirty-is-not-replaced
@@ -75,7 +75,7 @@ function decide(
     case "delete":
       return decideDelete(decision, target, request);
     case "behind":
-      return decideBehind(decision, target, request);
+      return decideWriteBehind(decision, target, request);
     default:
       return unreachable(request);
   }

@@ -91,8 +91,9 @@ export function checkItemTags(tags: readonly string[]): RequestRefusal | undefin
 export function checkRecords(records: readonly DataRecord[]): RequestRefusal | undefined {
   for (const record of records) {
     // An eviction always refers to a stored item's key.
-    const wrong = record.kind === "evict" ? undefined : dataRecord.wrong?.(record);
-    if (wrong !== undefined) return refuse("INVALID_ARGUMENT", `the write is invalid: ${wrong}`);
+    const problem = record.kind === "evict" ? undefined : dataRecord.wrong?.(record);
+    if (problem !== undefined)
+      return refuse("INVALID_ARGUMENT", `the write is invalid: ${problem}`);
   }
   return undefined;
 }

@@ -44,9 +44,9 @@ export class StepView implements StepItems {
   readonly key: Uint8Array;
   readonly now: ShardTime;
   readonly last: Sequence;
-  /** The greatest sequence that the step has read; see {@link ReadResult}. */
+  /** The sequence that must be acknowledged before the reply; see {@link ReadResult}. */
   reveals = 0 as Sequence;
-  /** The greatest sequence that it has read, acknowledged or not. */
+  /** The highest sequence that the step has read, acknowledged or not. */
   newest = 0 as Sequence;
   /** Whether the step read an absent key. */
   hasMissed = false;
@@ -65,7 +65,8 @@ export class StepView implements StepItems {
   readonly #request: StepRequest;
   readonly #slot: Slot;
   /**
-   * Values may contain times. So after a merge, steps continue with their slot's previous clock.
+   * Values may contain timestamps, so after a merge, steps continue with their slot's previous
+   * clock.
    */
   readonly #behindMs: number;
   #drafts: Draft[] = [];
@@ -150,7 +151,7 @@ export class StepView implements StepItems {
     const draft = this.#draftForWrite(key);
     const distinct = tags.length < 2 ? tags : [...new Set(tags)];
     assertValid(checkValue(value) ?? checkItemTags(distinct));
-    // A value that the step replaces again is not in its record.
+    // Only the last value written to a key is in the record.
     this.#count(value.length - (draft.change === "set" ? draft.value.length : 0));
     const isRetained = ttl === "keep" && draft.exists;
     if (!isRetained) draft.expiry = this.#expiryOf(draft, ttl === "keep" ? "default" : ttl);
@@ -188,9 +189,9 @@ export class StepView implements StepItems {
     const { state, namespace, now } = this.#decision;
     const query = { prefix: emptyBytes, pattern, looks, headBytes: 0 };
     const { entries, to, reveals } = keysFrom(state, namespace, cursor % walkEnd, query, now);
-    this.#reveal(reveals);
+    this.#dependOn(reveals);
     const stored = { keys: entries.map(({ key }) => key), cursor: to < walkEnd ? to : 0 };
-    const used = { find: (key: Uint8Array) => this.#known(key), all: () => this.#drafts };
+    const used = { find: (key: Uint8Array) => this.#findDraft(key), all: () => this.#drafts };
     return withOwnChanges(stored, pattern, used);
   }
 
@@ -208,7 +209,7 @@ export class StepView implements StepItems {
   }
 
   allowManyKeys(): void {
-    // Older nodes would not read its record.
+    // Older nodes could not decode such a large record.
     if (this.hasPages) this.#keysMax = limits.longStepChangesMax;
   }
 
@@ -221,7 +222,7 @@ export class StepView implements StepItems {
 
   awaitReplicas(): void {
     this.awaitsReplicas = true;
-    this.#reveal(this.last);
+    this.#dependOn(this.last);
   }
 
   /** Whether the step's response must wait for all in-sync replicas. */
@@ -332,12 +333,12 @@ export class StepView implements StepItems {
   #draftOf(key: Uint8Array): Draft {
     if (this.#lastKey === key && this.#lastUsed !== undefined) return this.#lastUsed;
     const stored = withAlias(key);
-    this.#lastUsed = this.#known(stored) ?? this.#add(stored);
+    this.#lastUsed = this.#findDraft(stored) ?? this.#add(stored);
     this.#lastKey = key;
     return this.#lastUsed;
   }
 
-  #known(key: Uint8Array): Draft | undefined {
+  #findDraft(key: Uint8Array): Draft | undefined {
     const last = this.#lastUsed;
     if (this.isReplay) return last !== undefined && bytesEqual(last.key, key) ? last : undefined;
     if (this.#byKey !== undefined) return this.#byKey.get(byteText(key));
@@ -368,25 +369,25 @@ export class StepView implements StepItems {
     const { state, namespace, now } = this.#decision;
     const { live, hash } = target;
     if (live === none) {
-      this.#reveal(this.#decision.revealedByMiss(target));
+      this.#dependOn(this.#decision.revealedByMiss(target));
       this.hasMissed = true;
       if (!this.isReplay) namespace.countMiss(hash, now);
       return;
     }
     if (!this.isReplay) namespace.countHit(live, hash, now);
     const version = state.items.version(live);
-    if (state.items.insync(live)) this.#reveal(version);
+    if (state.items.insync(live)) this.#dependOn(version);
     else if (version > this.newest) this.newest = version;
   }
 
-  #reveal(sequence: Sequence): void {
+  #dependOn(sequence: Sequence): void {
     if (sequence > this.reveals) this.reveals = sequence;
     if (sequence > this.newest) this.newest = sequence;
   }
 
   #expiryOf({ target }: Draft, ttl: TtlChoice): ShardTime {
     assertValid(checkTtl(ttl));
-    // An explicit time is applied exactly.
+    // An explicit TTL gets no jitter.
     return this.#decision.expiry(target, ttl, ttl === "default" ? undefined : 0);
   }
 }

@@ -20,9 +20,9 @@ export function applyBootstrap(draft: Draft, command: Bootstrap): CommandResult 
     const message = `a cluster has 1–${limits.shardsMax} shards, not ${shardCount}`;
     return refused(draft, "INVALID_ARGUMENT", message);
   }
-  const wrong = malformedSetting(settings);
-  if (wrong !== undefined) {
-    return refused(draft, "INVALID_ARGUMENT", `settings: ${wrong} is out of range`);
+  const problem = malformedSetting(settings);
+  if (problem !== undefined) {
+    return refused(draft, "INVALID_ARGUMENT", `settings: ${problem} is out of range`);
   }
   const shards = slotRanges(shardCount).map(
     (slots, id): Shard => ({

@@ -272,8 +272,8 @@ export function autoSizeDefaultNamespace(draft: Draft): void {
  * The budget that namespace `default` can have, at most `wanted`; undefined means no room at all.
  */
 export function defaultBudget(basis: BudgetBasis, wanted: number): number | undefined {
-  const present = basis.namespaces.get(defaultNamespaceName)?.config.maxBytes ?? 0;
-  const others = totalBytes(basis) - present;
+  const current = basis.namespaces.get(defaultNamespaceName)?.config.maxBytes ?? 0;
+  const others = totalBytes(basis) - current;
   const balances = budgetBalances(basis, others + wanted);
   if (shortOf(balances) === undefined) return wanted;
   const fitting = balances.map(({ site, available }) =>

@@ -447,9 +447,9 @@ export function firstVersionOf(kind: Command["kind"]): ClusterVersion {
  * The version to encode a command in. A command that sets the version is written in the new
  * one: a node that cannot read it must stop there.
  */
-export function versionToWrite(proposed: Command, present: ClusterVersion): ClusterVersion {
-  if (proposed.kind === "bootstrap") return proposed.version ?? present;
-  const version = proposed.kind === "raise-version" ? proposed.to : present;
+export function versionToWrite(proposed: Command, current: ClusterVersion): ClusterVersion {
+  if (proposed.kind === "bootstrap") return proposed.version ?? current;
+  const version = proposed.kind === "raise-version" ? proposed.to : current;
   const first = command.since(proposed.kind);
   assert(version >= first, () => `${proposed.kind} in cluster version ${version}`);
   return version;

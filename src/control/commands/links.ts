@@ -60,8 +60,8 @@ export function withLinks(
  * a worker's registration nor an operator's removal.
  */
 export function linksAfterPolicy(settings: Settings, links = ""): string | undefined {
-  const present = linksOf(settings);
-  const known = [...present, ...settings.removedLinks];
+  const current = linksOf(settings);
+  const known = [...current, ...settings.removedLinks];
   const added = linksOf({ links }).filter((name) => !known.includes(name));
-  return added.length === 0 ? undefined : [...present, ...added].sort().join();
+  return added.length === 0 ? undefined : [...current, ...added].sort().join();
 }

@@ -188,10 +188,10 @@ export function cancelMove(draft: Draft, move: MoveRecord, reason: string): Refu
     const refusal = abortHandOver(draft, shard, reason);
     if (refusal !== undefined) return refusal;
   }
-  const present = draft.shard(move.shard);
-  if (present !== undefined && hasMember(present.joining, to)) {
-    const joining = present.joining.filter((member) => !sameMember(member, to));
-    draft.putShard({ ...present, joining });
+  const current = draft.shard(move.shard);
+  if (current !== undefined && hasMember(current.joining, to)) {
+    const joining = current.joining.filter((member) => !sameMember(member, to));
+    draft.putShard({ ...current, joining });
   }
   draft.putOperation({ ...move, phase: "aborted", outcome: reason, endedAt: draft.index });
   const note = { shards: [move.shard], from: from.node, to: to.node, reason };

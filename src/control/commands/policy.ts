@@ -51,11 +51,11 @@ export function isIrreplaceable(config: NamespaceConfig): boolean {
 }
 
 /** The namespaces whose items the policy would discard although they may be irreplaceable. */
-export function endangeredBy(command: ApplyPolicy, namespaces: Namespaces): NamespaceRecord[] {
+export function discardedBy(command: ApplyPolicy, namespaces: Namespaces): NamespaceRecord[] {
   const unevictable = prunedBy(command, namespaces).filter(({ config }) => isIrreplaceable(config));
   const remapped = command.namespaces.flatMap(({ name, config }) => {
-    const present = namespaces.get(name);
-    return present !== undefined && present.config.oneSlot !== config.oneSlot ? [present] : [];
+    const current = namespaces.get(name);
+    return current !== undefined && current.config.oneSlot !== config.oneSlot ? [current] : [];
   });
   return [...unevictable, ...remapped];
 }
@@ -63,9 +63,9 @@ export function endangeredBy(command: ApplyPolicy, namespaces: Namespaces): Name
 /** Drops the settings that already have their value: setting `home` again has side effects. */
 export function differingSettings(change: SettingsChange, settings: Settings): SettingsChange {
   const autoVoters = settings.autoVoters !== false;
-  const present = { ...settings, autoVoters, leaseMs: configuredLease(settings) };
+  const current = { ...settings, autoVoters, leaseMs: configuredLease(settings) };
   const differing = Object.entries(change).filter(
-    ([key, value]) => value !== present[key as keyof SettingsChange],
+    ([key, value]) => value !== current[key as keyof SettingsChange],
   );
   return { ...noChange, ...Object.fromEntries(differing) };
 }
@@ -81,7 +81,7 @@ function prunedBy(command: ApplyPolicy, namespaces: Namespaces): NamespaceRecord
 
 function applyNamespacesAndSettings(draft: Draft, command: ApplyPolicy): Refusal | undefined {
   const before = draft.namespaces;
-  const unchecked = endangeredBy(command, before).find(({ id }) => !command.discards.includes(id));
+  const unchecked = discardedBy(command, before).find(({ id }) => !command.discards.includes(id));
   // ⚑ policy-discards-only-checked
   if (unchecked !== undefined) {
     return conflict(`namespace ${unchecked.name} changed concurrently; apply the policy again`);
@@ -91,8 +91,8 @@ function applyNamespacesAndSettings(draft: Draft, command: ApplyPolicy): Refusal
     draft.record({ kind: "namespace-delete", from: name });
   }
   for (const { name, config } of command.namespaces) {
-    const present = before.get(name);
-    if (present?.overridden !== undefined) draft.putNamespace(withOverridesUnder(present, config));
+    const current = before.get(name);
+    if (current?.overridden !== undefined) draft.putNamespace(withOverridesUnder(current, config));
   }
   const declared = withComputedValues(command.namespaces, draft.namespaces);
   putNamespaces(draft, declared);
@@ -121,11 +121,11 @@ function withComputedValues(declared: Declared, namespaces: Namespaces): Declare
   return declared.map(({ name, config }) => {
     const record = namespaces.get(name);
     if (record === undefined) return { name, config };
-    const present = record.config;
-    const { maxBytes } = config.maxBytesPct > 0 || balanced.has(name) ? present : config;
+    const current = record.config;
+    const { maxBytes } = config.maxBytesPct > 0 || balanced.has(name) ? current : config;
     return {
       name,
-      config: { ...config, ...overridingValues(record), maxBytes, import: present.import },
+      config: { ...config, ...overridingValues(record), maxBytes, import: current.import },
     };
   });
 }
@@ -136,11 +136,11 @@ function balancedNames(declared: Declared, namespaces: Namespaces): ReadonlySet<
   let growth = 0;
   let hasFixedTotal = true;
   for (const { name, config } of declared) {
-    const present = namespaces.get(name)?.config;
-    if (config.balance !== "auto" || present?.balance !== "auto") continue;
-    if (config.maxBytesPct !== present.maxBytesPct) continue;
+    const current = namespaces.get(name)?.config;
+    if (config.balance !== "auto" || current?.balance !== "auto") continue;
+    if (config.maxBytesPct !== current.maxBytesPct) continue;
     names.add(name);
-    growth += config.maxBytes - present.maxBytes;
+    growth += config.maxBytes - current.maxBytes;
     hasFixedTotal &&= config.maxBytesPct === 0;
   }
   return hasFixedTotal && growth !== 0 ? new Set() : names;
@@ -148,17 +148,17 @@ function balancedNames(declared: Declared, namespaces: Namespaces): ReadonlySet<
 
 function putNamespaces(draft: Draft, declared: Declared): void {
   for (const { name, config } of declared) {
-    const present = draft.namespaces.get(name);
-    if (present === undefined) addNamespace(draft, name, config);
-    else if (!hasConfig(present, config)) {
-      replaceConfig(draft, { ...present, hasReadMode: true }, config);
+    const current = draft.namespaces.get(name);
+    if (current === undefined) addNamespace(draft, name, config);
+    else if (!hasConfig(current, config)) {
+      replaceConfig(draft, { ...current, hasReadMode: true }, config);
     }
   }
 }
 
 function hasConfig(namespace: NamespaceRecord, config: NamespaceConfig): boolean {
-  const present = { ...namespace.config, readMode: readModeOf(namespace) };
-  return settingRows.every(([key]) => present[key] === config[key]);
+  const current = { ...namespace.config, readMode: readModeOf(namespace) };
+  return settingRows.every(([key]) => current[key] === config[key]);
 }
 
 function namespacesRefusal(draft: Draft, before: Namespaces): Refusal | undefined {
@@ -186,12 +186,12 @@ function applyUsers(draft: Draft, { users, prunesUsers }: ApplyPolicy): Refusal 
     if (!spared.has(name)) applyDeleteUser(draft, { kind: "delete-user", name });
   }
   for (const { name, grants } of users) {
-    const present = draft.users.get(name)?.grants;
-    const add = changedGrants(grants, { add: [], remove: present ?? [] });
-    const remove = changedGrants(present ?? [], { add: [], remove: grants });
-    if (present !== undefined && add.length + remove.length === 0) continue;
+    const current = draft.users.get(name)?.grants;
+    const add = changedGrants(grants, { add: [], remove: current ?? [] });
+    const remove = changedGrants(current ?? [], { add: [], remove: grants });
+    if (current !== undefined && add.length + remove.length === 0) continue;
     const result =
-      present === undefined
+      current === undefined
         ? applyCreateUser(draft, { kind: "create-user", name, grants })
         : applyChangeGrants(draft, { kind: "change-grants", name, add, remove });
     if (!result.ok) return at(`users.${name}`, result);

@@ -48,11 +48,11 @@ export function timedForRegions(settings: Settings, before: Settings): Settings 
   return goal === leaseGoalMs ? timed : withLeaseGoal(timed, goal);
 }
 
-/** @param present the current base lease duration */
-function baseLease(home: string, before: Settings, present: Duration): Duration {
-  if (home !== "") return Math.max(present, crossRegion.leaseMs);
-  const isMultiRegion = before.home !== "" && present === crossRegion.leaseMs;
-  return isMultiRegion ? defaultSettings.leaseMs : present;
+/** @param current the current base lease duration */
+function baseLease(home: string, before: Settings, current: Duration): Duration {
+  if (home !== "") return Math.max(current, crossRegion.leaseMs);
+  const isMultiRegion = before.home !== "" && current === crossRegion.leaseMs;
+  return isMultiRegion ? defaultSettings.leaseMs : current;
 }
 
 type RegionChange = Pick<ChangeSettings["change"], Exclude<keyof RegionSettings, "leftOut">>;
@@ -115,8 +115,8 @@ export function placementRefusal(draft: Draft, before: Settings): Refusal | unde
   const short = sites.find((site) => site.copies < site.wanted);
   if (short !== undefined) {
     const { region, copies: nodes, wanted } = short;
-    const present = nodes === 1 ? "1 node" : `${nodes} nodes`;
-    return conflict(`${region} has ${present} for ${wanted} copies of each shard`);
+    const current = nodes === 1 ? "1 node" : `${nodes} nodes`;
+    return conflict(`${region} has ${current} for ${wanted} copies of each shard`);
   }
   return settingsRefusal(draft, settings, `home=${home}, survive=${survive}`);
 }
@@ -136,8 +136,8 @@ export function applyLeaveRegionsOut(draft: Draft, command: LeaveRegionsOut): Co
 }
 
 function unknownRegionRefusal({ nodes }: Draft, region: string): Refusal | undefined {
-  const present = [...nodes.values()].filter(({ state }) => state !== "GONE");
-  const regions = [...new Set(present.map((node) => node.region))].sort();
+  const current = [...nodes.values()].filter(({ state }) => state !== "GONE");
+  const regions = [...new Set(current.map((node) => node.region))].sort();
   if (regions.includes(region)) return undefined;
   return conflict(`no node is in region "${region}"; there are nodes in ${regions.join(", ")}`);
 }

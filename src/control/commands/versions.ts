@@ -13,10 +13,10 @@ import { recordEarlyNewcomers } from "./newcomers.js";
 import { done, refused } from "./outcome.js";
 
 export function applyRaiseVersion(draft: Draft, { to, reason }: RaiseVersion): CommandResult {
-  const present = draft.clusterVersion;
+  const current = draft.clusterVersion;
   const isDirect = to >= directVersionsSince;
-  if (isDirect ? to <= present : to !== present + 1) {
-    const message = `the cluster has version ${present}; version ${to} does not follow it`;
+  if (isDirect ? to <= current : to !== current + 1) {
+    const message = `the cluster has version ${current}; version ${to} does not follow it`;
     return refused(draft, "CONFLICT", message);
   }
   // Earlier releases did not record that a cluster is new, but inferred it from a shard that still

@@ -55,11 +55,11 @@ export class LeaderChoice {
         return live && record.state === "ACTIVE" && heartbeat?.leaving === false;
       })
       .flatMap((entry) => {
-        const its = reachOf(entry);
-        return its === undefined ? [] : [{ node: entry.record.id, its }];
+        const reach = reachOf(entry);
+        return reach === undefined ? [] : [{ node: entry.record.id, reach }];
       })
-      .sort((a, b) => compare(b.its, a.its));
-    if (own === undefined || best === undefined || compare(best.its, own) <= 0) {
+      .sort((a, b) => compare(b.reach, a.reach));
+    if (own === undefined || best === undefined || compare(best.reach, own) <= 0) {
       this.#better = undefined;
       return undefined;
     }
@@ -68,7 +68,7 @@ export class LeaderChoice {
     this.#better.rounds++;
     const { rounds, since } = this.#better;
     // The leader cannot reach part of the cluster, so the transfer must not wait.
-    const isUrgent = best.its[0] > own[0] || best.its[1] > own[1];
+    const isUrgent = best.reach[0] > own[0] || best.reach[1] > own[1];
     const isSure = isUrgent ? rounds >= roundsMin : time.hasPassed(after(since, cooldownMs));
     // ⚑ lead-where-copies-are
     if (!isSure || !time.hasPassed(after(this.#triedAt, pauseMs))) return undefined;

@@ -121,7 +121,7 @@ const heartbeatContent = struct({
   memory: omittable(since(5, optional(memoryReport), undefined), undefined),
 });
 
-/** Every message of peer kind "lease". Add new kinds at the end: the position is the number. */
+/** Every message of peer kind "lease". Add new kinds at the end: each is encoded as its index. */
 const leaseMessage = union(
   {
     /** A node's liveness signal and lease request. */

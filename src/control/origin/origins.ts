@@ -54,9 +54,9 @@ export class Origins {
     for (const { id, config } of namespaces.values()) {
       if (permitsOf(config) === 0) continue;
       gone.delete(id);
-      const present = this.#states.get(id);
-      if (present !== undefined) {
-        present.origin.reconfigure(config, now);
+      const existing = this.#states.get(id);
+      if (existing !== undefined) {
+        existing.origin.reconfigure(config, now);
         continue;
       }
       const origin = new Origin(config, this.#random);

@@ -87,12 +87,12 @@ export class PermitGrantor {
   #reconfigure({ namespaces }: ControlState): void {
     const namespaceIds = new Set<NamespaceId>();
     for (const { id, config } of namespaces.values()) {
-      const present = this.#namespaces.get(id);
+      const existing = this.#namespaces.get(id);
       // A new budget has no outstanding permits.
-      if (present === undefined) this.#open(id, config, longAgo);
+      if (existing === undefined) this.#open(id, config, longAgo);
       else {
-        present.ledger.total = permitsOf(config);
-        present.longestMs = Math.max(present.longestMs, config.originTimeoutMs);
+        existing.ledger.total = permitsOf(config);
+        existing.longestMs = Math.max(existing.longestMs, config.originTimeoutMs);
       }
       if (permitsOf(config) > 0) namespaceIds.add(id);
     }

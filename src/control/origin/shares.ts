@@ -29,17 +29,17 @@ export function fairShares(
 ): Shares {
   const shares = wanted.map(() => 0);
   let left = total;
-  let asking = order.filter((at) => (wanted[at] ?? 0) > 0);
-  while (asking.length > 0 && left >= asking.length) {
-    const each = Math.floor(left / asking.length);
-    for (const at of asking) {
+  let requesters = order.filter((at) => (wanted[at] ?? 0) > 0);
+  while (requesters.length > 0 && left >= requesters.length) {
+    const each = Math.floor(left / requesters.length);
+    for (const at of requesters) {
       const more = Math.min(each, (wanted[at] ?? 0) - (shares[at] ?? 0));
       shares[at] = (shares[at] ?? 0) + more;
       left -= more;
     }
-    asking = asking.filter((at) => (shares[at] ?? 0) < (wanted[at] ?? 0));
+    requesters = requesters.filter((at) => (shares[at] ?? 0) < (wanted[at] ?? 0));
   }
-  const favoured = asking.slice(0, left);
+  const favoured = requesters.slice(0, left);
   for (const at of favoured) shares[at] = (shares[at] ?? 0) + 1;
   left -= favoured.length;
   const each = Math.floor(left / shares.length);

@@ -18,10 +18,10 @@ import type {
 } from "./control-state.js";
 import { type HistoryNote, HistoryNotes, historyWith } from "./history.js";
 import {
-  type BegunOperation,
   type HandOverRecord,
   handOverOf,
   isInProgress,
+  type NewOperation,
   type OperationRecord,
   type Operations,
 } from "./operation.js";
@@ -161,7 +161,7 @@ export class Draft {
   }
 
   /** Adds an operation that begins now. Returns its id. */
-  beginOperation(begun: BegunOperation): number {
+  beginOperation(begun: NewOperation): number {
     const id = this.#state.operationsBegun + 1;
     this.#change({ operationsBegun: id });
     this.putOperation({ ...begun, id, beganAt: this.index, endedAt: undefined, outcome: "" });
@@ -171,10 +171,10 @@ export class Draft {
   /** Adds an operation or replaces its record. */
   putOperation(operation: OperationRecord): void {
     const { id } = operation;
-    const underWay = SortedMap.of(this.underWay);
+    const inProgress = SortedMap.of(this.underWay);
     this.#change({
       operations: SortedMap.of(this.operations).with(id, operation),
-      underWay: isInProgress(operation) ? underWay.with(id, operation) : underWay.without(id),
+      underWay: isInProgress(operation) ? inProgress.with(id, operation) : inProgress.without(id),
     });
   }
 
@@ -231,10 +231,10 @@ export class Draft {
  * Removes the operations that ended first, beyond the limit. Operations in progress stay, and so do
  * their parts, which show their progress.
  */
-function withoutOldest(operations: Operations, underWay: Operations): Operations {
-  if (operations.size - underWay.size <= limits.operationRowsMax) return operations;
+function withoutOldest(operations: Operations, inProgress: Operations): Operations {
+  if (operations.size - inProgress.size <= limits.operationRowsMax) return operations;
   const ended = [...operations.values()]
-    .filter((one) => !isInProgress(one) && !(one.kind === "move" && underWay.has(one.parent)))
+    .filter((one) => !isInProgress(one) && !(one.kind === "move" && inProgress.has(one.parent)))
     .sort((a, b) => (a.endedAt ?? 0) - (b.endedAt ?? 0));
   const surplus = ended.length - limits.operationRowsMax;
   if (surplus <= 0) return operations;

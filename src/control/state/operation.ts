@@ -21,7 +21,7 @@ import type { Epoch, NodeId, ShardId, Slot } from "../../model/ids.js";
 import { choice, member, type Shard, sameMember } from "../../model/shard-map.js";
 
 const head = struct({
-  /** Counts operations from 1. */
+  /** Sequential, starting at 1. */
   id: counter(),
   /** Log index of the entry that started the operation. */
   beganAt: counter(),
@@ -33,7 +33,7 @@ const commonFields = {
   reason: text(),
   /** Log index of the entry that ended the operation. */
   endedAt: optional(counter()),
-  /** Why it did not end as requested; empty while it is in flight and when it is done. */
+  /** Why the operation was aborted; empty while in progress and after success. */
   outcome: text(),
 };
 const onShard = {
@@ -43,7 +43,7 @@ const onShard = {
   basis: counter<Epoch>(),
 };
 
-/** A long-running operation. Add new kinds at the end: the position is the number. */
+/** A long-running operation. Add new kinds at the end: each is encoded as its index. */
 export const operation = joined(
   head,
   union({
@@ -131,39 +131,39 @@ type Begun<T> = T extends OperationRecord
   : never;
 
 /** The fields that the initiator of an operation provides. */
-export type BegunOperation = Begun<OperationRecord>;
+export type NewOperation = Begun<OperationRecord>;
 
 export function isInProgress(operation: OperationRecord): boolean {
   return operation.endedAt === undefined;
 }
 
-export function underWayOf(operations: Operations): Operations {
+export function inProgressOf(operations: Operations): Operations {
   return SortedMap.of([...operations].filter(([, operation]) => isInProgress(operation)));
 }
 
 /** The moves in progress, by shard: at most one each. */
-export function movesByShard(underWay: Operations): ReadonlyMap<ShardId, MoveRecord> {
+export function movesByShard(inProgress: Operations): ReadonlyMap<ShardId, MoveRecord> {
   const moves = new Map<ShardId, MoveRecord>();
-  for (const one of underWay.values()) if (one.kind === "move") moves.set(one.shard, one);
+  for (const one of inProgress.values()) if (one.kind === "move") moves.set(one.shard, one);
   return moves;
 }
 
 /** The splits in progress, by shard: at most one each. */
-export function splitsByShard(underWay: Operations): ReadonlyMap<ShardId, SplitOperation> {
+export function splitsByShard(inProgress: Operations): ReadonlyMap<ShardId, SplitOperation> {
   const splits = new Map<ShardId, SplitOperation>();
-  for (const one of underWay.values()) if (one.kind === "split") splits.set(one.shard, one);
+  for (const one of inProgress.values()) if (one.kind === "split") splits.set(one.shard, one);
   return splits;
 }
 
-/** The slot at which to split a shard, while its primary hands it over to itself for that. */
-export function splitSlotOf(underWay: Operations, shard: Shard | undefined): Slot | undefined {
-  if (shard === undefined || pauseOf(underWay, shard) === undefined) return undefined;
-  return splitsByShard(underWay).get(shard.id)?.at;
+/** The slot at which to split a shard, while it is paused for the split. */
+export function splitSlotOf(inProgress: Operations, shard: Shard | undefined): Slot | undefined {
+  if (shard === undefined || pauseOf(inProgress, shard) === undefined) return undefined;
+  return splitsByShard(inProgress).get(shard.id)?.at;
 }
 
 /** Returns the merge in progress. There is at most one, and no concurrent split. */
-export function mergeOf(underWay: Operations): MergeOperation | undefined {
-  for (const one of underWay.values()) if (one.kind === "merge") return one;
+export function mergeOf(inProgress: Operations): MergeOperation | undefined {
+  for (const one of inProgress.values()) if (one.kind === "merge") return one;
   return undefined;
 }
 
@@ -174,14 +174,14 @@ export function pausedBy(merge: MergeOperation, shards: readonly Shard[]): reado
 }
 
 /** The handover of a shard to its own primary, for a split or a merge. */
-export function pauseOf(underWay: Operations, shard: Shard): HandOverRecord | undefined {
-  const handOver = handOverOf(underWay, shard);
+export function pauseOf(inProgress: Operations, shard: Shard): HandOverRecord | undefined {
+  const handOver = handOverOf(inProgress, shard);
   return sameMember(handOver?.to, shard.primary) ? handOver : undefined;
 }
 
 /** The drain of a node that is in progress. */
-export function drainOf(underWay: Operations, node: NodeId): DrainRecord | undefined {
-  for (const one of underWay.values()) {
+export function drainOf(inProgress: Operations, node: NodeId): DrainRecord | undefined {
+  for (const one of inProgress.values()) {
     if (one.kind === "drain" && one.node === node) return one;
   }
   return undefined;

@@ -82,9 +82,9 @@ export class RoomAccounts {
     for (const link of this.#links.values()) link.stores = [];
     this.#linksOf = new Map();
     for (const { record, store } of replicas) {
-      const leads = record !== undefined && sameMember(record.primary, this.#self);
+      const isPrimary = record !== undefined && sameMember(record.primary, this.#self);
       // This node comes last, since evictions for the others free room here too.
-      const own = (leads ? replicasOf(record).toReversed() : []).map((member) => {
+      const own = (isPrimary ? replicasOf(record).toReversed() : []).map((member) => {
         const known = links.get(member.node) ?? this.#links.get(member.node);
         const isSame = known !== undefined && sameMember(known.member, member);
         const link = isSame ? known : new Link(member, this.#reports + 1);

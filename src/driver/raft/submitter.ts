@@ -105,13 +105,13 @@ export class Submitter {
   submit(submission: Submission, done: (submitted: Submitted) => void): void {
     const { command, requestId, by, basisIndex } = submission;
     // An entry that cannot be decoded would stop the state machine of every node.
-    const wrong = loggedCommand.wrong?.({ command, requestId, by, basisIndex, at: 0 });
-    if (wrong === undefined) {
+    const problem = loggedCommand.wrong?.({ command, requestId, by, basisIndex, at: 0 });
+    if (problem === undefined) {
       this.#attempt(submission, false, done);
       return;
     }
     const index = this.#options.machine.state.appliedIndex;
-    done({ ok: true, result: { ok: false, index, code: "INVALID_ARGUMENT", message: wrong } });
+    done({ ok: true, result: { ok: false, index, code: "INVALID_ARGUMENT", message: problem } });
   }
 
   /**

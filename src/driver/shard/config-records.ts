@@ -96,13 +96,13 @@ function missingConfigs(
   const records: DataRecord[] = [];
   for (const record of update.changed) {
     const { id: namespace, name, version, generation, config } = record;
-    const present = store.configOf(namespace);
+    const existing = store.configOf(namespace);
     const shareBytes = partOf(config.maxBytes, record, slots);
     const shareItems = partOf(config.maxItems, record, slots);
     // After a split, the shard has the same configs, but smaller shares.
-    const hasShares = present?.shareBytes === shareBytes && present.shareItems === shareItems;
+    const hasShares = existing?.shareBytes === shareBytes && existing.shareItems === shareItems;
     // ⚑ config-in-stream
-    if (present !== undefined && present.version >= version && hasShares) continue;
+    if (existing !== undefined && existing.version >= version && hasShares) continue;
     const shares = { shareBytes, shareItems };
     const streamed = { config: firstSettingsOf(config), ...shares };
     records.push({ kind: "config", namespace, name, version, generation, ...streamed });

@@ -141,8 +141,8 @@ export class LinkRecords {
       case "invalidate-namespace":
         return this.#names(record.namespace, {});
       case "config": {
-        const present = this.#store.configOf(record.namespace);
-        const isFlush = present !== undefined && record.generation > present.generation;
+        const existing = this.#store.configOf(record.namespace);
+        const isFlush = existing !== undefined && record.generation > existing.generation;
         return isFlush ? this.#names(record.namespace, {}) : [];
       }
       default:

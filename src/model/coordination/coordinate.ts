@@ -181,9 +181,9 @@ type CoordinationItems = PlainItems & Partial<Pick<StepItems, "wait" | "hasWaite
 /** The program: see {@link StepProgram}. */
 export function coordinate(call: Uint8Array, items: CoordinationItems): Uint8Array {
   const requested = requests.decode(call);
-  const present = items.get(items.key);
-  const value = present === undefined ? undefined : decoded(present.value);
-  if (present !== undefined && value === undefined) throw taken("limit or lock");
+  const existing = items.get(items.key);
+  const value = existing === undefined ? undefined : decoded(existing.value);
+  if (existing !== undefined && value === undefined) throw taken("limit or lock");
   if (value !== undefined && value.kind !== requested.kind) throw taken(requested.kind);
   if (requested.kind === "limit") {
     return limit(value?.kind === "limit" ? value.windows : [], requested, items);

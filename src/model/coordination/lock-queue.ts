@@ -165,8 +165,8 @@ function queued(
   if (placeMs === 0) return undefined;
   const isFarBack = (index < 0 ? waiting.length : index) >= shortQueueMax;
   const until = Math.ceil(now + Math.max(placeMs, isFarBack ? longPlaceMs : 0));
-  const present = waiting.get(index);
-  if (present === undefined) {
+  const existing = waiting.get(index);
+  if (existing === undefined) {
     if (waiting.length >= limits.lockWaitersMax) {
       throw new CacheError("OVERLOADED", `the lock's queue is full (${waiting.length} waiters)`);
     }

@@ -5,7 +5,7 @@
 import type { Instant } from "../../base/time.js";
 import { type ApplyPolicy, firstVersionOf } from "../../control/commands/command.js";
 import { linksAfterPolicy } from "../../control/commands/links.js";
-import { differingSettings, endangeredBy } from "../../control/commands/policy.js";
+import { differingSettings, discardedBy } from "../../control/commands/policy.js";
 import type { ControlState } from "../../control/state/control-state.js";
 import { policyChanges, policyOf } from "../../control/state/policy-view.js";
 import { CacheError } from "../../model/cache-error.js";
@@ -141,7 +141,7 @@ export class Policies {
 type EmptyCheck = { readonly name: string; readonly message: string };
 
 function mustBeEmpty(command: ApplyPolicy, state: ControlState, force: boolean): EmptyCheck[] {
-  return endangeredBy(command, state.namespaces).flatMap(({ name }) => {
+  return discardedBy(command, state.namespaces).flatMap(({ name }) => {
     const isPruned = !command.namespaces.some((declared) => declared.name === name);
     const message = isPruned
       ? `namespace ${name} holds items that cannot be evicted; use --force to prune it`
@@ -176,7 +176,7 @@ function planOf(request: PolicyRequest, state: ControlState): Plan | CacheError 
   };
   warnings.push(...ownershipWarnings(parsed, state));
   const declared: ApplyPolicy = { kind: "apply-policy", ...parsed, settings: wanted, ...pruning };
-  const discards = endangeredBy(declared, state.namespaces).map(({ id }) => id);
+  const discards = discardedBy(declared, state.namespaces).map(({ id }) => id);
   const command = { ...declared, discards };
   const after = dryRunResult(state, command);
   if (after instanceof CacheError) {

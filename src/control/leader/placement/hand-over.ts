@@ -179,15 +179,16 @@ export class HandOvers {
     const successor = successorOfMove(shard, move, cluster);
     const isDraining = primary.record.state === "DRAINING";
     const from = primary.record.id;
-    const underWay = releasing.get(from) ?? 0;
+    const inProgress = releasing.get(from) ?? 0;
     const isLeaving = primary.heartbeat?.leaving === true;
-    if (underWay >= (isLeaving ? groupOf(led.get(from) ?? 0) : limits.handOversPerNodeMax)) return;
+    if (inProgress >= (isLeaving ? groupOf(led.get(from) ?? 0) : limits.handOversPerNodeMax))
+      return;
     const isAbsent = home !== undefined && move === undefined && primary.record.region !== home;
     const failsBack = isAbsent && !isDraining ? targetOf(shard, cluster, load, home) : undefined;
     const target =
       successor ?? failsBack ?? (isDraining ? targetOf(shard, cluster, load) : undefined);
     if (target !== undefined) {
-      releasing.set(from, underWay + 1);
+      releasing.set(from, inProgress + 1);
       load.set(target.node, (load.get(target.node) ?? 0) + 1);
       const reason =
         successor !== undefined
@@ -197,7 +198,7 @@ export class HandOvers {
             : "its node is draining";
       this.#add(shard, target, reason, actions);
     } else if (!isDraining && mayBeSplit(shard, split, move)) {
-      releasing.set(from, underWay + 1);
+      releasing.set(from, inProgress + 1);
       // A handover to the primary itself: the released shard is then split.
       this.#add(shard, primary.member, `operation ${split?.id} splits it`, actions);
     }

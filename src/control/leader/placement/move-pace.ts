@@ -21,7 +21,7 @@ export class MovePace {
   capacity(moves: readonly MoveRecord[], cluster: LeaderView): number {
     const { state, roster, slow } = cluster;
     const active = roster.active.map(({ member }) => member);
-    const underWay = moves.filter(
+    const inProgress = moves.filter(
       ({ phase, what, parent, shard, from, to }) =>
         phase === "moving" &&
         !hasArrived(state.shards[shard], from, to) &&
@@ -32,7 +32,7 @@ export class MovePace {
         hasMember(active, to),
     );
     return this.#pace.capacity(
-      underWay.map(({ id }) => id),
+      inProgress.map(({ id }) => id),
       cluster,
     );
   }
@@ -45,15 +45,15 @@ export class Pace {
   #pausedUntil: readonly Instant[] = [];
 
   /** Returns how many more transfers may start now. */
-  capacity(underWay: readonly number[], { roster, time }: LeaderView): number {
-    const began = new Map(underWay.map((id) => [id, this.#began.get(id) ?? time.now]));
+  capacity(inProgress: readonly number[], { roster, time }: LeaderView): number {
+    const began = new Map(inProgress.map((id) => [id, this.#began.get(id) ?? time.now]));
     const pauses = [...this.#began]
       .filter(([id]) => !began.has(id))
       .map(([, since]) => after(time.now, Math.min(time.now - since, pauseMsMax)));
     this.#pausedUntil = [...this.#pausedUntil, ...pauses].filter((until) => !time.hasPassed(until));
     this.#began = began;
     const concurrency = Math.max(1, Math.floor(roster.active.length / nodesPerMove));
-    return concurrency - underWay.length - this.#pausedUntil.length;
+    return concurrency - inProgress.length - this.#pausedUntil.length;
   }
 }
 

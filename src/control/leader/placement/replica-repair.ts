@@ -233,7 +233,7 @@ export class ReplicaRepair {
 
   /** How many more replicas of leaving nodes may be dropped now. */
   #dropQuota({ state, roster, time }: LeaderView): number {
-    let [left, underWay] = [0, 0];
+    let [left, inProgress] = [0, 0];
     for (const shard of state.shards) {
       const leaving = shard.inSync.find(
         (member) => !sameMember(member, shard.primary) && roster.isLeaving(member),
@@ -243,9 +243,9 @@ export class ReplicaRepair {
       const requested = this.#requested.get(shard.id);
       const isAsked =
         requested?.item.epoch === shard.epoch && sameMember(requested.item.member, leaving);
-      if (isAsked && !time.hasPassed(after(requested.at, state.settings.heartbeatMs))) underWay++;
+      if (isAsked && !time.hasPassed(after(requested.at, state.settings.heartbeatMs))) inProgress++;
     }
-    return groupOf(left) - underWay;
+    return groupOf(left) - inProgress;
   }
 
   /**
