@@ -30,7 +30,7 @@ type FromOptions = Pick<ImportOptions, "databases" | "ca" | "cert" | "key"> & {
   readonly replace?: boolean;
   readonly allowIncomplete?: boolean;
 };
-type Forced = { readonly force?: boolean };
+type ForceOption = { readonly force?: boolean };
 
 const uses = { namespace: true };
 /** How often progress output repeats a state in which only the numbers have changed. */
@@ -72,13 +72,17 @@ export function addImport(program: Command, register: RegisterVerb): void {
   ] as const) {
     const command = group.command(turn).description(description);
     command.option("--force", `proceed even if ${forced}`);
-    register<Forced>(command, (context, { options }) => setAllPhases(context, turn, options), uses);
+    register<ForceOption>(
+      command,
+      (context, { options }) => setAllPhases(context, turn, options),
+      uses,
+    );
   }
   const finish = group
     .command("finish")
     .description("stop replicating to the source server after the cutover; irreversible")
     .option("--force", "before the cutover: abort the migration and empty the namespace");
-  register<Forced>(finish, (context, { options }) => finishAll(context, options), uses);
+  register<ForceOption>(finish, (context, { options }) => finishAll(context, options), uses);
 }
 
 function numbers(text: string): readonly number[] {
@@ -235,7 +239,11 @@ async function namespacesInProgress(context: Context): Promise<string[]> {
   return views.map(({ namespace }) => namespace);
 }
 
-async function setAllPhases(context: Context, turn: "switch" | "back", { force = false }: Forced) {
+async function setAllPhases(
+  context: Context,
+  turn: "switch" | "back",
+  { force = false }: ForceOption,
+) {
   const namespaces = await namespacesInProgress(context);
   const who =
     turn === "switch" ? "Holdfast is authoritative" : "the source server is authoritative again";
@@ -265,7 +273,7 @@ async function setAllPhases(context: Context, turn: "switch" | "back", { force =
   return context.emit({ namespaces, phase }, () => `${namespaces.join(", ")}: ${who}`);
 }
 
-async function finishAll(context: Context, { force = false }: Forced): Promise<ExitCode> {
+async function finishAll(context: Context, { force = false }: ForceOption): Promise<ExitCode> {
   const namespaces = await namespacesInProgress(context);
   await context.confirm(
     `Permanently stop replicating ${namespaces.join(", ")} to the source server?`,

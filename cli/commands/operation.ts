@@ -50,7 +50,7 @@ export function addOperation(program: Command, register: RegisterVerb): void {
     .description("wait for an operation to finish")
     .argument("<id>");
   register(watch, async (context, call) => {
-    return ended(context, operationArgument(argument(call, 0)));
+    return showResult(context, operationArgument(argument(call, 0)));
   });
   addCancel(operation, register);
 }
@@ -140,12 +140,12 @@ export async function follow(
   { options }: Call<BeginOptions>,
 ): Promise<ExitCode> {
   const { id, index } = change;
-  if (options.detach !== true) return ended(context, id);
+  if (options.detach !== true) return showResult(context, id);
   const state = index === undefined ? "is already running" : "started";
   return context.emit({ operation: id, index }, () => `operation ${id} ${state}`);
 }
 
-async function ended(context: Context, id: number): Promise<ExitCode> {
+async function showResult(context: Context, id: number): Promise<ExitCode> {
   const last = await awaitCompletion(context, id);
   return context.emit(last, () => operationText(last, []));
 }

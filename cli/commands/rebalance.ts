@@ -9,7 +9,7 @@ import { bytesText, sizeText, table } from "../output/table.js";
 import type { Call, RegisterVerb } from "../verb.js";
 import { type BeginOptions, followToEnd, type Goal, withBeginOptions } from "./operation.js";
 
-type Onto = { readonly onto?: string };
+type OntoOption = { readonly onto?: string };
 
 export function addRebalance(program: Command, register: RegisterVerb): void {
   const rebalance = program.command("rebalance").description("spread shards evenly over the nodes");
@@ -17,7 +17,7 @@ export function addRebalance(program: Command, register: RegisterVerb): void {
     .command("plan")
     .description("show the planned moves without applying them")
     .option("--onto <node>", "move shards only to this node");
-  register<Onto>(plan, async (context, call) => {
+  register<OntoOption>(plan, async (context, call) => {
     const { onto } = call.options;
     const planned = await context.query("the rebalance plan", (admin, how) =>
       admin.planRebalance({ onto }, how),
@@ -30,7 +30,7 @@ export function addRebalance(program: Command, register: RegisterVerb): void {
       .description("perform the moves while serving traffic")
       .option("--onto <node>", "move shards only to this node"),
   );
-  register<Onto & BeginOptions>(apply, (context, call) => {
+  register<OntoOption & BeginOptions>(apply, (context, call) => {
     const result = { value: { moves: 0 }, text: "the cluster is balanced: nothing to move" };
     return runRebalance(context, call, { onto: call.options.onto, ...result });
   });

@@ -87,7 +87,7 @@ function statusRecord(status: ClusterStatus) {
 function homeText({ regions, nodes, shards }: ClusterStatus): [string, string][] {
   if (regions === null) return [];
   const { home, survive, leftOut } = regions;
-  const isThere = nodes.some(({ region, state, pid }) => {
+  const isAvailable = nodes.some(({ region, state, pid }) => {
     return region === home && state !== "GONE" && pid !== null;
   });
   const fix = "run `cachectl region home OTHER --lost` to fail over now";
@@ -95,7 +95,7 @@ function homeText({ regions, nodes, shards }: ClusterStatus): [string, string][]
     shards.serving === shards.total
       ? "other regions are serving its shards"
       : `its shards are unavailable until the region_patience timeout; ${fix}`;
-  if (!isThere) return [["home", `${home}, unreachable: ${meanwhile}`]];
+  if (!isAvailable) return [["home", `${home}, unreachable: ${meanwhile}`]];
   const survived =
     leftOut.length > 0 ? `node only, since region ${leftOut.join(", ")} is out of sync` : survive;
   return [["home", `${home}; writes survive the loss of a ${survived}`]];

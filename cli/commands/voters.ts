@@ -9,7 +9,7 @@ import { argument, type RegisterVerb } from "../verb.js";
 import { nodeNamed } from "./node-change.js";
 import { unlessApplied } from "./operation.js";
 
-type Force = { readonly force?: boolean };
+type ForceOption = { readonly force?: boolean };
 
 const pollMs = 100;
 /** The timeout for a membership change. */
@@ -29,11 +29,11 @@ export function addVoterChanges(raft: Command, register: RegisterVerb): void {
   const promote = withForceOption(
     raft.command("promote").description("promote a learner to voter"),
   );
-  register<Force>(promote.argument("<node>", "node ID"), async (context, call) => {
+  register<ForceOption>(promote.argument("<node>", "node ID"), async (context, call) => {
     return change(context, { add: [argument(call, 0)], remove: [], ...call.options });
   });
   const remove = withForceOption(raft.command("remove").description("demote a voter to learner"));
-  register<Force>(remove.argument("<node>", "node ID"), async (context, call) => {
+  register<ForceOption>(remove.argument("<node>", "node ID"), async (context, call) => {
     const name = argument(call, 0);
     const { view } = await leaderView(context);
     const left = view?.voters.filter((id) => id !== name) ?? [];
@@ -48,7 +48,7 @@ export function addVoterChanges(raft: Command, register: RegisterVerb): void {
     raft.command("replace").description("replace a voter with another node"),
   );
   replace.argument("<node>", "voter to demote").requiredOption("--with <node>", "node to promote");
-  register<Force & { with: string }>(replace, async (context, call) => {
+  register<ForceOption & { with: string }>(replace, async (context, call) => {
     const { with: successor, force } = call.options;
     return change(context, { add: [successor], remove: [argument(call, 0)], force });
   });

@@ -84,7 +84,7 @@ const divertedReads =
 
 /** A Prisma Client extension that leaves the client's types unchanged. */
 export type PrismaExtension = (client: object) => {
-  // biome-ignore lint/complexity/noBannedTypes: Prisma's own word for nothing
+  // biome-ignore lint/complexity/noBannedTypes: Prisma uses this type for an empty extension
   $extends: { extArgs: { result: {}; model: {}; query: {}; client: {} } };
 };
 
@@ -144,23 +144,23 @@ function wrap(executor: Executor): void {
  * Prisma's Decimal class, learned from the first value seen, since each client may have its own.
  */
 class Decimals implements ValueClass {
-  #made: (new (text: string) => unknown) | undefined;
+  #decimalClass: (new (text: string) => unknown) | undefined;
   #prototype: unknown;
 
   learn(example: unknown): void {
     if (typeof (example as { toFixed?: unknown } | null)?.toFixed !== "function") return;
     if (typeof example !== "object" || example === null) return;
-    this.#made = example.constructor as new (text: string) => unknown;
+    this.#decimalClass = example.constructor as new (text: string) => unknown;
     this.#prototype = Object.getPrototypeOf(example);
   }
   is(value: object): boolean {
-    return this.#made !== undefined && Object.getPrototypeOf(value) === this.#prototype;
+    return this.#decimalClass !== undefined && Object.getPrototypeOf(value) === this.#prototype;
   }
   write(value: object): string {
     return String(value);
   }
   read(text: string): unknown {
-    return this.#made && new this.#made(text);
+    return this.#decimalClass && new this.#decimalClass(text);
   }
 }
 

@@ -30,7 +30,7 @@ export function ClusterPage(props: ClusterPageProps) {
   const [shard, setShard] = useState(0);
   const layout = nodes.map(({ id, region, zone }) => `${id} ${region} ${zone}`).join();
   // Node statistics change every second, but colours depend only on names and locations.
-  // biome-ignore lint/correctness/useExhaustiveDependencies: `places` stands for the nodes
+  // biome-ignore lint/correctness/useExhaustiveDependencies: `layout` is derived from the nodes
   const colourOf = useMemo(() => coloursOf(nodes), [layout]);
   const silent = new Set(nodes.flatMap(({ id, answers }) => (answers ? [] : [id])));
   const update = (

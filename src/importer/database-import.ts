@@ -47,7 +47,7 @@ const examplesMax = 5;
 export class DatabaseImport {
   readonly relay: Relay;
   readonly #parts: DatabaseImportParts;
-  readonly #own: RedisServer;
+  readonly #target: RedisServer;
   #namespace: NamespaceView;
   #copier: Copier;
   readonly #events: EventForwarder;
@@ -64,7 +64,7 @@ export class DatabaseImport {
   constructor(parts: DatabaseImportParts, namespace: NamespaceView) {
     this.#parts = parts;
     this.#namespace = namespace;
-    this.#own = clusterSide(parts.cluster, this.#streamHeader());
+    this.#target = clusterSide(parts.cluster, this.#streamHeader());
     this.#copier = this.#copierFor(namespace.config.import);
     this.#events = new EventForwarder(this.#sides("following"), parts.database);
     this.relay = new Relay({
@@ -99,7 +99,7 @@ export class DatabaseImport {
     this.relay.close("the importer has stopped");
     this.#events.stop();
     const stopped = this.#copier.stop();
-    this.#own.close();
+    this.#target.close();
     await stopped;
   }
 
@@ -325,7 +325,9 @@ export class DatabaseImport {
 
   #sides(phase: ImportPhase): Sides {
     const { old } = this.#parts;
-    return phase === "following" ? { from: old, to: this.#own } : { from: this.#own, to: old };
+    return phase === "following"
+      ? { from: old, to: this.#target }
+      : { from: this.#target, to: old };
   }
 
   #copierFor(phase: ImportPhase): Copier {

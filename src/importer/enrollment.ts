@@ -42,7 +42,7 @@ export class Enrollment {
   /** Why a database that is in use may be missing from the migration. */
   problem: string | undefined;
   readonly chosen: readonly number[] | undefined;
-  readonly #old: SourceAddress;
+  readonly #sourceAddress: SourceAddress;
   readonly #choice: DatabaseChoice;
   readonly #parts: EnrollmentParts;
   readonly #board: Board;
@@ -53,7 +53,7 @@ export class Enrollment {
   #refreshing: Promise<void> | undefined;
 
   constructor(old: SourceAddress, choice: DatabaseChoice, parts: EnrollmentParts) {
-    this.#old = old;
+    this.#sourceAddress = old;
     this.#choice = choice;
     this.#parts = parts;
     this.#board = new Board(parts.cache);
@@ -110,7 +110,7 @@ export class Enrollment {
 
   /** The database of each namespace that is being imported from this source. */
   async #inProgress(views: readonly NamespaceView[]): Promise<Map<string, number>> {
-    const prefix = `${this.#old.address}/`;
+    const prefix = `${this.#sourceAddress.address}/`;
     const begun = new Map<string, number>();
     for (const { name } of views.filter(isInProgress)) {
       const { source = "" } = (await this.#board.record(name)) ?? {};
@@ -122,7 +122,9 @@ export class Enrollment {
   async #unusedDatabases(isNewMigration: boolean): Promise<readonly number[]> {
     const { cache } = this.#parts;
     const views = await cache.admin.namespaces();
-    const recorded = isNewMigration ? undefined : await this.#board.unused(this.#old.address);
+    const recorded = isNewMigration
+      ? undefined
+      : await this.#board.unused(this.#sourceAddress.address);
     const checks = (recorded ?? (await this.#catalog.selectable())).map(async (database) => {
       if (this.#has(database)) return [];
       const name = namespaceOf(views, database)?.name;
@@ -134,7 +136,7 @@ export class Enrollment {
       return recorded || (await isEmpty(cache, name).catch(() => false)) ? [database] : [];
     });
     const unused = (await Promise.all(checks)).flat();
-    if (recorded === undefined) await this.#board.setUnused(this.#old.address, unused);
+    if (recorded === undefined) await this.#board.setUnused(this.#sourceAddress.address, unused);
     return unused;
   }
 
@@ -199,8 +201,8 @@ export class Enrollment {
   }
 
   async #open(database: number, namespace: string): Promise<EnrolledDatabase> {
-    const source = `${this.#old.address}/${database}`;
-    return { database, namespace, source, old: await openSource(this.#old, database) };
+    const source = `${this.#sourceAddress.address}/${database}`;
+    return { database, namespace, source, old: await openSource(this.#sourceAddress, database) };
   }
 
   /** The namespace, if its import has yet to begin. @throws {CacheError} when it cannot */

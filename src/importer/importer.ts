@@ -239,7 +239,11 @@ export class Importer implements AsyncDisposable {
       while (!signal.aborted && (await work.isCurrent().catch(() => true))) {
         if (request !== undefined && request.id !== assignment.answer?.id) {
           const { id } = request;
-          assignment.answer = await this.#grant(work, request, () => request?.id === id);
+          assignment.answer = await this.#handlePhaseRequest(
+            work,
+            request,
+            () => request?.id === id,
+          );
         }
         await delay(claimMs, undefined, { signal }).catch(() => undefined);
       }
@@ -253,7 +257,7 @@ export class Importer implements AsyncDisposable {
     }
   }
 
-  async #grant(work: DatabaseImport, request: PhaseRequest, isWanted: () => boolean) {
+  async #handlePhaseRequest(work: DatabaseImport, request: PhaseRequest, isWanted: () => boolean) {
     try {
       await work.changePhase(request, isWanted);
       // Reservations depend on the phase.

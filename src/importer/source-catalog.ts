@@ -11,17 +11,17 @@ const probedMax = 10_000;
 
 /** Its methods must not overlap. They throw ORIGIN_FAILED when the server cannot be used. */
 export class SourceCatalog {
-  readonly #old: SourceAddress;
+  readonly #sourceAddress: SourceAddress;
   /** Not shared, because probing changes the selected database. */
   #connection: Connection | undefined;
 
   constructor(old: SourceAddress) {
-    this.#old = old;
+    this.#sourceAddress = old;
   }
 
   /** The databases that have keys. */
   used(): Promise<number[]> {
-    return this.#with(async (connection) => {
+    return this.#withConnection(async (connection) => {
       const info = textOf(await connection.send(["INFO"]));
       // One node of a Redis Cluster knows only its own keys.
       if (/^cluster_enabled:1/m.test(info)) return [0];
@@ -32,7 +32,7 @@ export class SourceCatalog {
 
   /** Returns the default databases that the importer can select. */
   selectable(): Promise<number[]> {
-    return this.#with(async (connection) => {
+    return this.#withConnection(async (connection) => {
       const numbers = Array.from({ length: defaultCount }, (_, database) => database);
       const replies = await Promise.all(numbers.map((one) => connection.send(["SELECT", one])));
       return replies.flatMap((reply, at) => (at === 0 || errorIn(reply) === undefined ? at : []));
@@ -41,7 +41,7 @@ export class SourceCatalog {
 
   /** How the server keeps its data on disk; undefined if it does not, or does not report it. */
   persistence(): Promise<string | undefined> {
-    return this.#with(async (connection) => {
+    return this.#withConnection(async (connection) => {
       if (/^aof_enabled:1/m.test(textOf(await connection.send(["INFO"])))) return "an AOF";
       const [, save] = listOf(parseReply(await connection.send(["CONFIG", "GET", "save"])));
       return textOf(save) === "" ? undefined : "snapshots";
@@ -52,10 +52,10 @@ export class SourceCatalog {
     this.#connection?.close();
   }
 
-  async #with<T>(work: (connection: Connection) => Promise<T>): Promise<T> {
+  async #withConnection<T>(work: (connection: Connection) => Promise<T>): Promise<T> {
     try {
       if (this.#connection?.isClosed !== false) {
-        this.#connection = await sourceDial(this.#old, 0)(this.#old.address, 2);
+        this.#connection = await sourceDial(this.#sourceAddress, 0)(this.#sourceAddress.address, 2);
       }
       return await work(this.#connection);
     } catch (error) {

@@ -86,7 +86,7 @@ export class Link {
   readonly #errors = new Map<string, string>();
   #lastSaved: SavedLink;
   #source: LinkOptions["source"] & Pick<Heartbeat, "clusterId">;
-  /** undefined if the target is the source. */
+  /** Undefined if the target is the source. */
   #heartbeats: Heartbeats | undefined;
   #timer: { readonly at: Instant; readonly cancel: () => void } | undefined;
   #sparingGaps = 0;
@@ -116,7 +116,7 @@ export class Link {
       apply: (shard, update) => this.#apply(shard, update),
       replaced: () => {
         this.#checkpoints.length = 0;
-        this.#delivered.forgetAll();
+        this.#delivered.clear();
         const { clusterId } = source.map();
         this.#source = { ...this.#source, clusterId, replaces: this.#source.clusterId };
         this.#heartbeats &&= new Heartbeats(this.#now());

@@ -129,7 +129,7 @@ export class InvalidationFollower<View extends FollowedShard> {
     if (this.#clusterId !== "") {
       for (const { connection } of this.#streams.values()) connection.close();
       this.#streams.clear();
-      this.#parts.consumer.forgetAll();
+      this.#parts.consumer.clear();
     }
     this.#clusterId = clusterId;
   }

@@ -27,7 +27,7 @@ export class NearShard {
     this.id = id;
   }
 
-  lose(lost: LostWrites, logicalTime: number): void {
+  recordLoss(lost: LostWrites, logicalTime: number): void {
     if (this.#lost.length < lostMax) this.#lost = [...this.#lost, lost];
     else {
       this.staleBefore = logicalTime;

@@ -7,7 +7,7 @@ import type { NearShard } from "./near-shard.js";
 import type { NearEvent, NearTable, NearUpdate } from "./near-table.js";
 import { slotRangeOf } from "./slot-range.js";
 
-type InvalidationConsumer = Pick<NearTable, "shard" | "apply" | "forgetAll"> & {
+type InvalidationConsumer = Pick<NearTable, "shard" | "apply" | "clear"> & {
   /** Resolves when all events so far have taken effect. Absent means `apply` is synchronous. */
   readonly flushed?: () => Promise<unknown>;
 };

@@ -158,7 +158,7 @@ export class NearTable {
       }
       this.#lastWideEvent = logicalTime;
       if (event.kind === "lost") {
-        shard.lose({ after: event.after, before: event.sequence }, logicalTime);
+        shard.recordLoss({ after: event.after, before: event.sequence }, logicalTime);
       } else if (event.kind === "tag") {
         this.#namespaces.get(event.namespace)?.invalidateTag(event.tag, logicalTime);
       } else this.#namespaces.get(event.namespace)?.invalidateAll(logicalTime);
@@ -189,7 +189,7 @@ export class NearTable {
   }
 
   /** Drops everything, because the client now follows another cluster. */
-  forgetAll(): void {
+  clear(): void {
     const logicalTime = ++this.#logicalTime;
     this.#lastWideEvent = logicalTime;
     this.#changed.fill(0);

@@ -74,7 +74,7 @@ export class ShardPositions {
     this.#table.dropShardsFrom(this.#map().shards.length);
   }
 
-  forgetAll(): void {
-    this.#table.forgetAll();
+  clear(): void {
+    this.#table.clear();
   }
 }

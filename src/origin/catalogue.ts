@@ -42,13 +42,13 @@ const members = perTable("jsonb_agg(oid)", "member");
 const snapshots = `
   WITH RECURSIVE mapped AS (
     SELECT w.place, w.schema, w.name AS "table", c.oid,
-      -- Its owner sees all rows, unless it is forced not to.
+      -- The owner bypasses row-level security unless it is forced.
       CASE WHEN c.relrowsecurity THEN concat_ws(' ', true, c.relforcerowsecurity, c.relowner)
         ELSE concat(c.relrowsecurity) END AS security
     FROM (
       SELECT * FROM unnest($1::text[], $2::text[]) WITH ORDINALITY
       UNION ALL
-      -- A place that stays the same when other tables come and go.
+      -- A sort position that is stable when other tables are created or dropped.
       SELECT nspname, relname, 1000000 + t.oid::bigint FROM pg_class t
         JOIN pg_namespace s ON s.oid = relnamespace
       WHERE $4 AND relkind IN ('r', 'p') AND relpersistence <> 't' AND NOT relispartition
@@ -67,7 +67,7 @@ const snapshots = `
       pubinsert AND pubupdate AND pubdelete AND pubtruncate AS "isComplete"
     FROM pg_publication WHERE pubname = $3
   ), published_schema AS MATERIALIZED (
-    -- Before version 15, there are none, nor is there a table of them.
+    -- Before PostgreSQL 15, neither these entries nor their catalog table exist.
     SELECT entry.objid AS entry, entry.refobjid AS oid
     FROM publication p JOIN pg_depend its ON its.refobjid = p.oid
       AND its.refclassid = 'pg_publication'::regclass
@@ -100,7 +100,7 @@ const snapshots = `
         WHERE i.indrelid = c.oid AND i.indimmediate AND CASE c.relreplident
           WHEN 'd' THEN i.indisprimary WHEN 'i' THEN i.indisreplident ELSE false END
         ORDER BY a.attnum) END AS identity,
-      -- What is published by its own name cannot leave the log for a moment.
+      -- An explicitly published table cannot be made unlogged, even temporarily.
       CASE WHEN log.oid <> c.oid OR NOT EXISTS (SELECT FROM pg_publication_rel r
           JOIN publication p ON p.oid = prpubid WHERE prrelid = c.oid)
         THEN c.relfilenode::text END AS file,
@@ -161,10 +161,10 @@ const valuesOf = ({ tables, publication, queries }: CatalogueQuery) => [
 ];
 
 /** Reads the current schema from the catalog, even if the publication does not exist. */
-export async function snapshotOf(database: Database, about: CatalogueQuery): Promise<Catalogue> {
+export async function snapshotOf(database: Database, context: CatalogueQuery): Promise<Catalogue> {
   const text = `${snapshots} 
     SELECT COALESCE(jsonb_agg(to_jsonb(p) ORDER BY place), '[]') AS tables, ${fingerprint}`;
-  const [row] = await database.rows<Catalogue>(text, valuesOf(about));
+  const [row] = await database.rows<Catalogue>(text, valuesOf(context));
   if (row === undefined) throw new Error("the catalog query returned no rows");
   return row;
 }
@@ -173,17 +173,17 @@ export async function snapshotOf(database: Database, about: CatalogueQuery): Pro
  * Reads the current state of the catalog.
  * @throws {Error} when there is no such publication
  */
-export async function inspect(database: Database, about: CatalogueQuery): Promise<Catalogue> {
-  const snapshot = await snapshotOf(database, about);
+export async function inspect(database: Database, context: CatalogueQuery): Promise<Catalogue> {
+  const snapshot = await snapshotOf(database, context);
   // PostgreSQL itself would report a missing publication only at the next change.
-  if (!snapshot.tables[0]?.publication) await database.publication(about.publication);
+  if (!snapshot.tables[0]?.publication) await database.publication(context.publication);
   return snapshot;
 }
 
 /** Returns only the text of {@link inspect}, for when it is probably unchanged. */
-export async function fingerprintOf(database: Database, about: CatalogueQuery): Promise<string> {
+export async function fingerprintOf(database: Database, context: CatalogueQuery): Promise<string> {
   const text = `${snapshots} SELECT ${fingerprint}`;
-  const [row] = await database.rows<Pick<Catalogue, "text">>(text, valuesOf(about));
+  const [row] = await database.rows<Pick<Catalogue, "text">>(text, valuesOf(context));
   return row?.text ?? "";
 }
 

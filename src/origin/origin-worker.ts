@@ -325,7 +325,7 @@ export class OriginWorker implements AsyncDisposable {
           this.#links.report();
         },
         keepsPosition: () => this.#keepsPosition,
-        onWaiting: (about, reason) => this.#waitsFor(about, reason),
+        onWaiting: (subject, reason) => this.#waitsFor(subject, reason),
       });
     } finally {
       this.#hasSlot = false;
@@ -392,13 +392,13 @@ export class OriginWorker implements AsyncDisposable {
     if (this.#state !== "failing" || this.#problem !== reason) this.#failed(new Error(reason));
   }
 
-  #waitsFor(about: string, reason: string | undefined): void {
-    if (this.#waits.get(about) === reason) return;
+  #waitsFor(subject: string, reason: string | undefined): void {
+    if (this.#waits.get(subject) === reason) return;
     if (reason === undefined) {
-      this.#waits.delete(about);
+      this.#waits.delete(subject);
       return;
     }
-    this.#waits.set(about, reason);
+    this.#waits.set(subject, reason);
     this.#reports.logger?.warn("origin worker is blocked", { reason });
   }
 

@@ -73,7 +73,7 @@ export async function formatStore(directory: string): Promise<StoreId> {
   try {
     return await makeStore(directory);
   } catch (error) {
-    throw readable(error, directory);
+    throw userError(error, directory);
   }
 }
 
@@ -124,7 +124,7 @@ export async function openLogStore(directory: string): Promise<OpenLogStore> {
     return { store, stored, storeId: id, close: () => store.close() };
   } catch (error) {
     await database.close();
-    throw readable(error, directory);
+    throw userError(error, directory);
   }
 }
 
@@ -283,7 +283,7 @@ async function openDatabase(directory: string, how: { create: boolean }): Promis
   try {
     await database.open();
   } catch (error) {
-    throw readable(error, directory);
+    throw userError(error, directory);
   }
   return database;
 }
@@ -296,7 +296,7 @@ async function refuseWhenLocked(directory: string): Promise<void> {
     await probe.open();
     await probe.close();
   } catch (error) {
-    if (causeCode(error) === "LEVEL_LOCKED") throw readable(error, directory);
+    if (causeCode(error) === "LEVEL_LOCKED") throw userError(error, directory);
   }
 }
 
@@ -314,7 +314,7 @@ function messageOf(error: unknown): string {
 }
 
 /** Converts a storage error to a user-facing one. */
-function readable(error: unknown, directory: string): Error {
+function userError(error: unknown, directory: string): Error {
   if (error instanceof CacheError || error instanceof DataDirectoryError) return error;
   switch (causeCode(error)) {
     case "LEVEL_LOCKED":

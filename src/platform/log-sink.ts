@@ -58,7 +58,7 @@ export class LogSink {
   /** Queues a line, which must end with a line feed. */
   write(line: string): void {
     if (this.#queued + line.length > (this.#options.queueMax ?? 4 * 1024 * 1024)) {
-      this.#lose(1, "the log destination is too slow");
+      this.#recordLoss(1, "the log destination is too slow");
       return;
     }
     this.#lines.push(line);
@@ -94,7 +94,7 @@ export class LogSink {
     }
     this.#checkAt = now + pollMs;
     this.#next = chunk;
-    this.#follow(file, () => {
+    this.#reopenIfMoved(file, () => {
       const next = this.#next;
       this.#next = undefined;
       if (next === undefined) this.#writeNext();
@@ -105,7 +105,7 @@ export class LogSink {
   /**
    * Opens the file at the path, unless it is the open one. On failure, the old one stays in use.
    */
-  #follow(file: string, done: () => void): void {
+  #reopenIfMoved(file: string, done: () => void): void {
     const before = this.#fd;
     fstat(before, { bigint: true }, (_error, own) => {
       stat(file, { bigint: true }, (_missing, current) => {
@@ -166,13 +166,13 @@ export class LogSink {
   #dropChunk(chunk: Buffer, written: number, error: unknown): void {
     const rest = chunk.subarray(written);
     if (written > 0) this.#isTorn = chunk[written - 1] !== lineFeed;
-    this.#lose(
+    this.#recordLoss(
       rest.reduce((lines, byte) => lines + (byte === lineFeed ? 1 : 0), 0),
       reasonOf(error),
     );
   }
 
-  #lose(lines: number, reason: string): void {
+  #recordLoss(lines: number, reason: string): void {
     this.#lost = { lines: this.#lost.lines + lines, reason };
     this.#options.onLost(lines);
   }

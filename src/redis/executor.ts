@@ -198,7 +198,7 @@ class Step implements ScriptHost {
   #expect(keys: readonly Uint8Array[]): void {
     const [first] = keys;
     const isSingleKey = first !== undefined && keys.length === 1;
-    this.items.expect(isSingleKey ? (this.#guesses?.like(first) ?? []) : keys);
+    this.items.expect(isSingleKey ? (this.#guesses?.predict(first) ?? []) : keys);
   }
 
   #encode(replies: readonly Reply[]): Uint8Array[] {

@@ -28,7 +28,7 @@ export class KeyGuesses {
   }
 
   /** Predicts the keys for all ids, if this key is the first of a new pattern. */
-  like(key: Uint8Array): Uint8Array[] {
+  predict(key: Uint8Array): Uint8Array[] {
     const name = textOf(key);
     const isKnown = this.#patterns.some(
       ([prefix, suffix]) =>

@@ -56,7 +56,7 @@ export class ReplyParser {
   /** Where the current reply begins, how far it is checked, and how many values it still lacks. */
   #start = 0;
   #at = 0;
-  #lacking = 1;
+  #missing = 1;
 
   push(chunk: Uint8Array): void {
     if (this.#length + chunk.length > this.#buffer.length) {
@@ -75,15 +75,15 @@ export class ReplyParser {
   /** The next whole reply. @throws {ProtocolError} when the bytes are not valid replies */
   next(): Uint8Array | undefined {
     const bytes = this.#buffer.subarray(0, this.#length);
-    while (this.#lacking > 0) {
+    while (this.#missing > 0) {
       const head = headAt(bytes, this.#at);
       if (head === undefined || endOf(head) > bytes.length) return undefined;
       this.#at = endOf(head);
-      this.#lacking += valuesIn(head) - 1;
+      this.#missing += valuesIn(head) - 1;
     }
     const reply = bytes.subarray(this.#start, this.#at);
     this.#start = this.#at;
-    this.#lacking = 1;
+    this.#missing = 1;
     return reply;
   }
 }

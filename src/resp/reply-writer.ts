@@ -254,10 +254,10 @@ export class ReplyWriter {
 
   #reserve(count: number): void {
     const room = this.#bytes.length - this.#end;
-    if (room < count || (room < freeBytesMin && this.#end === this.#start)) this.#renew(count);
+    if (room < count || (room < freeBytesMin && this.#end === this.#start)) this.#grow(count);
   }
 
-  #renew(count: number): void {
+  #grow(count: number): void {
     const { length } = this;
     const needed = length + count;
     if (needed > this.bytesMax) throw tooLong(this.bytesMax);

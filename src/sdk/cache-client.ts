@@ -496,11 +496,11 @@ export class CacheClient implements AsyncDisposable {
  */
 export function connect(options: ConnectOptions = {}): Promise<CacheClient> {
   const name = typeof options === "object" && options !== null ? sharedName(options) : undefined;
-  const connectOne = () => connected(options);
+  const connectOne = () => connectClient(options);
   return name === undefined ? connectOne() : sharedClient(name, connectOne);
 }
 
-async function connected(options: ConnectOptions): Promise<CacheClient> {
+async function connectClient(options: ConnectOptions): Promise<CacheClient> {
   const client = new CacheClient(options);
   try {
     await client.start();

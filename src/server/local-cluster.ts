@@ -22,8 +22,8 @@ import {
   wholeNumberFlag,
 } from "./config/flags.js";
 import { memoryOf, requireAddressable } from "./config/node-config.js";
-import { banner, deathNotice, defaultBasePort } from "./local/banner.js";
-import { untilWhole } from "./local/cluster-health.js";
+import { banner, defaultBasePort, exitNotice } from "./local/banner.js";
+import { awaitHealthy } from "./local/cluster-health.js";
 import {
   type ClusterSpec,
   type PlannedNode,
@@ -36,7 +36,7 @@ import { runLinkedRegions } from "./local/linked-regions.js";
 import { administrator, ensureToken, prepareCredentials } from "./local/local-credentials.js";
 import { NodeProcess } from "./local/node-process.js";
 import { watchParent } from "./local/parent-watch.js";
-import { regionsOf, settleAtHome } from "./local/regions.js";
+import { regionsOf, setHomeRegion } from "./local/regions.js";
 
 const flagSpecs: FlagSpecs = {
   nodes: { value: "N", help: "number of nodes (default: 3)" },
@@ -58,12 +58,12 @@ const flagSpecs: FlagSpecs = {
  * The maximum number of nodes of a local cluster, since HTTP ports start 100 above the gRPC ports.
  */
 const nodesMax = 64;
-/** Milliseconds before the starter reports that the cluster is not complete yet. */
+/** Milliseconds before the launcher reports that the cluster is not complete yet. */
 const timeoutMs = 15_000;
 /** Milliseconds after their own stop timeout at which the nodes are killed. */
 const stopGraceMs = 3000;
 /** The delay before the launcher explains a slow shutdown. */
-const quietStopMs = 1500;
+const slowStopMs = 1500;
 
 function main(): void {
   onEndSignal(() => process.exit(0));
@@ -147,7 +147,7 @@ class LocalCluster {
   readonly #nodes: readonly PlannedNode[];
   readonly #waiting = new AbortController();
   #processes: readonly NodeProcess[] = [];
-  #whole = false;
+  #isHealthy = false;
   #stopping = false;
 
   constructor(options: ClusterSpec, nodes: readonly PlannedNode[]) {
@@ -155,7 +155,7 @@ class LocalCluster {
     this.#nodes = nodes;
   }
 
-  /** Starts all nodes. Returns when the cluster is complete, or cannot be. */
+  /** Starts all nodes. Returns once the cluster is healthy, or cannot become so. */
   async run(): Promise<void> {
     const startedAt = Date.now();
     onEndSignal(() => this.#stop());
@@ -173,7 +173,7 @@ class LocalCluster {
         () => undefined,
       );
     }
-    // Keeps the starter alive even when every node has died.
+    // Keeps the launcher alive even when every node has died.
     setInterval(() => undefined, 60_000);
     const timeout = setTimeout(() => this.#reportUnhealthy(), timeoutMs);
     const secured = this.#options.secure ? await administrator(this.#options.data) : undefined;
@@ -184,8 +184,8 @@ class LocalCluster {
       signal: this.#waiting.signal,
       secured,
     };
-    const begun = await untilWhole(health);
-    const status = begun && (await this.#settle(secured)) ? await untilWhole(health) : begun;
+    const begun = await awaitHealthy(health);
+    const status = begun && (await this.#setHome(secured)) ? await awaitHealthy(health) : begun;
     clearTimeout(timeout);
     if (status === undefined) return;
     const { data, basePort, secure = false } = this.#options;
@@ -195,7 +195,7 @@ class LocalCluster {
         this.#nodes.map((node) => node.address),
       );
     }
-    this.#whole = true;
+    this.#isHealthy = true;
     const shards = status.shards?.total ?? 0;
     const seconds = (Date.now() - startedAt) / 1000;
     const nodes = this.#processes.filter((one) => one.alive).map((one) => one.node);
@@ -204,13 +204,13 @@ class LocalCluster {
   }
 
   /** Sets the home region of a multi-region cluster. Returns whether shards may move for it. */
-  async #settle(secured: ChannelCredentials | undefined): Promise<boolean> {
+  async #setHome(secured: ChannelCredentials | undefined): Promise<boolean> {
     const { regions } = this.#options;
     const [first] = this.#nodes;
     if (regions === undefined || first === undefined) return false;
     const { address } = first;
     const { signal } = this.#waiting;
-    const blocker = await settleAtHome({ address, regions, secured, signal });
+    const blocker = await setHomeRegion({ address, regions, secured, signal });
     if (blocker === undefined) return true;
     process.stderr.write(`holdfast: cannot make ${regions[0]} the home region: ${blocker}\n`);
     return false;
@@ -218,8 +218,8 @@ class LocalCluster {
 
   #nodeEnded(one: NodeProcess, reason: string): void {
     if (this.#stopping) return;
-    process.stdout.write(deathNotice(one.node, reason, one.storeIsLost));
-    if (this.#whole || this.#processes.some((other) => other.alive)) return;
+    process.stdout.write(exitNotice(one.node, reason, one.storeIsLost));
+    if (this.#isHealthy || this.#processes.some((other) => other.alive)) return;
     process.stderr.write("holdfast: all nodes exited before the cluster was up\n");
     process.exit(1);
   }
@@ -242,7 +242,7 @@ class LocalCluster {
     const stopMsMax = Math.max(0, ...this.#processes.map((one) => one.stopMsMax));
     const force = setTimeout(kill, stopMsMax + stopGraceMs);
     const arg = "Writing the cache to disk; press Ctrl-C again to discard it.\n";
-    setTimeout(() => process.stdout.write(arg), quietStopMs).unref();
+    setTimeout(() => process.stdout.write(arg), slowStopMs).unref();
     Promise.all(this.#processes.map((one) => one.ended)).then(
       () => {
         clearTimeout(force);

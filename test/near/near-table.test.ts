@@ -147,7 +147,7 @@ it("caches values from a cluster recreated at the same addresses", () => {
   notify(old, [keyEvent("a", old)]);
   store("a", old);
   expect(valueAt("a")).toBe(old);
-  table.forgetAll();
+  table.clear();
   // The new cluster's shard has a lower epoch, so all of its sequence numbers are lower.
   const again = firstSequence(1) + 1000;
   notify(again, [], { slots: allSlots });

@@ -384,9 +384,9 @@ const writes: Directed = {
 /**
  * Reports of nodes that are this busy and have no hot key: simulated nodes are never overloaded.
  */
-export function workOf(busy: HotKeysOfAll["busy"]): Pick<HotKeyReports, "ask"> {
+export function workOf(busy: HotKeysOfAll["busy"]): Pick<HotKeyReports, "query"> {
   const work: Partial<HotKeysOfAll> = { busy, keys: [] };
-  return { ask: (_deadline, respond) => respond(work as HotKeysOfAll) };
+  return { query: (_deadline, respond) => respond(work as HotKeysOfAll) };
 }
 
 const hotShard: Directed = {

@@ -79,7 +79,7 @@ export class CalledFunctions extends Set<string> {
 export class DatabaseSession {
   readonly #runSql: RunSql;
   readonly #decoders: () => Decoders;
-  #facts: SessionState | undefined;
+  #state: SessionState | undefined;
   /** Earlier results, and when each was replaced. */
   readonly #history = new Map<string, number>();
   #pendingQuery: Promise<void> | undefined;
@@ -128,7 +128,7 @@ export class DatabaseSession {
   #stateAt(now: number): SessionState | string | undefined {
     if (this.#disabledReason !== undefined) return this.#disabledReason;
     if (this.#problem !== undefined && now < this.#problem.until) return this.#problem.text;
-    return this.#facts;
+    return this.#state;
   }
 
   async #refresh(now: number): Promise<void> {
@@ -139,9 +139,9 @@ export class DatabaseSession {
       this.#setters = bodies.filter(([, body]) => codeChangesSettings(body)).map(([name]) => name);
       this.recordCalls(this.#called);
       const text = JSON.stringify([id, replica, schemas, state, exempt]);
-      if (this.#facts === undefined) this.#problem = undefined;
-      if (this.#facts !== undefined && this.#facts.text !== text) this.#recordChange(text, now);
-      this.#facts = {
+      if (this.#state === undefined) this.#problem = undefined;
+      if (this.#state !== undefined && this.#state.text !== text) this.#recordChange(text, now);
+      this.#state = {
         database: `${id}`,
         schemas: JSON.parse(`${schemas}`) as string[],
         isReplica: replica === "true",
@@ -154,7 +154,7 @@ export class DatabaseSession {
     } catch (error) {
       // Keep the previous state: it cannot change while the database is down.
       this.#nextAt = performance.now() + retryMs;
-      if (this.#facts === undefined) {
+      if (this.#state === undefined) {
         const reason = error instanceof Error ? error.message : String(error);
         this.#problem = {
           text: `cannot read the database session's settings: ${reason}`,
@@ -170,7 +170,7 @@ export class DatabaseSession {
    * Settings may change permanently. If an earlier value returns, the pool's connections differ.
    */
   #recordChange(text: string, now: number): void {
-    const { text: former = "" } = this.#facts ?? {};
+    const { text: former = "" } = this.#state ?? {};
     const replacedAt = this.#history.get(text) ?? Number.NEGATIVE_INFINITY;
     this.#history.clear();
     this.#history.set(former, now);

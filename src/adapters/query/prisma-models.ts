@@ -90,7 +90,7 @@ export class PrismaTables {
       : undefined;
     const use = { only, ...this.#tableOf(model) };
     const uses: TableUse[] = [use];
-    this.#see({ model, use }, args, uses, 0);
+    this.#visit({ model, use }, args, uses, 0);
     return uses;
   }
 
@@ -146,22 +146,23 @@ export class PrismaTables {
     return undefined;
   }
 
-  #see(rows: Rows, args: unknown, uses: TableUse[], depth: number): void {
+  #visit(rows: Rows, args: unknown, uses: TableUse[], depth: number): void {
     if (typeof args !== "object" || args === null || isValue(args)) return;
     if (Array.isArray(args)) {
-      for (const one of args) this.#see(rows, one, uses, depth);
+      for (const one of args) this.#visit(rows, one, uses, depth);
       return;
     }
     const { fields = [] } = this.#models[rows.model] ?? {};
     for (const [name, value] of Object.entries(args)) {
       if (value === undefined || value === false) continue;
       const field = fields.find((one) => one.name === name);
-      if (field?.kind === "object") this.#see(this.#add(rows, field, uses), value, uses, depth + 1);
+      if (field?.kind === "object")
+        this.#visit(this.#add(rows, field, uses), value, uses, depth + 1);
       else if (name === "_count" && value === true) {
         // In a selection, `_count: true` counts all relations.
         const relations = fields.filter(({ kind }) => kind === "object");
         for (const one of depth === 0 ? [] : relations) this.#add(rows, one, uses);
-      } else this.#see(rows, value, uses, name === "include" || name === "select" ? 1 : depth);
+      } else this.#visit(rows, value, uses, name === "include" || name === "select" ? 1 : depth);
     }
   }
 

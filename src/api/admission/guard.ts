@@ -51,7 +51,7 @@ export class Caller {
   /** The user's name, for the history; undefined means anonymous. */
   readonly name: string | undefined;
   /** Undefined if the caller is unrestricted, as when security is off. */
-  readonly shown: Presented | undefined;
+  readonly presented: Presented | undefined;
   /** The facts that the last check was based on. */
   users: Users | undefined;
   expiresAt = Number.POSITIVE_INFINITY;
@@ -62,7 +62,7 @@ export class Caller {
 
   constructor(name: string | undefined, presented: Presented | undefined) {
     this.name = name;
-    this.shown = presented;
+    this.presented = presented;
   }
 }
 
@@ -152,7 +152,7 @@ export class Guard {
    * @returns PERMISSION_DENIED, or UNAUTHENTICATED once its credentials have expired or are revoked
    */
   mayDo(caller: Caller, action: Action, namespace?: string): CacheError | undefined {
-    if (caller.shown === undefined) return undefined;
+    if (caller.presented === undefined) return undefined;
     const principal = this.#check(caller);
     if (principal instanceof CacheError) return principal;
     if (namespace !== undefined) {
@@ -168,7 +168,7 @@ export class Guard {
 
   /** Whether a caller may do something. Unlike {@link mayDo} it builds no error. */
   allows(caller: Caller, action: Action, namespace?: string): boolean {
-    if (caller.shown === undefined) return true;
+    if (caller.presented === undefined) return true;
     const principal = this.#check(caller);
     return !(principal instanceof CacheError) && denial(principal, action, namespace) === undefined;
   }
@@ -202,7 +202,7 @@ export class Guard {
    * @throws {CacheError} UNAUTHENTICATED once its credentials have expired or are revoked
    */
   view(caller: Caller, action: "see" | "read"): NamespaceView | undefined {
-    if (caller.shown === undefined) return undefined;
+    if (caller.presented === undefined) return undefined;
     const principal = this.#check(caller);
     if (principal instanceof CacheError) throw principal;
     const key = principal.kind === "user" ? principal.grants : principal;
@@ -227,11 +227,11 @@ export class Guard {
   }
 
   #principalOf(caller: Caller, users: Users): Principal | CacheError {
-    const { shown } = caller;
-    if (shown === undefined)
+    const { presented } = caller;
+    if (presented === undefined)
       return unauthenticated("authentication required: provide a token or a client certificate");
-    if (shown.kind === "token") return this.#ownerOf(caller, shown, users);
-    const { of } = shown;
+    if (presented.kind === "token") return this.#ownerOf(caller, presented, users);
+    const { of } = presented;
     if (of.kind === "node") return of;
     const user = userIn(users, of.name);
     if (user === undefined)

@@ -28,14 +28,14 @@ type Fields = Readonly<Record<string, unknown>>;
 export async function readFields(request: IncomingMessage): Promise<Fields> {
   // Cross-site forms cannot send this content type.
   if (!/^application\/json\b/.test(request.headers["content-type"] ?? "")) {
-    throw wrong("Content-Type must be application/json");
+    throw invalid("Content-Type must be application/json");
   }
   const parts: Buffer[] = [];
   let length = 0;
   for await (const part of request as AsyncIterable<Buffer>) {
     length += part.length;
     if (length > limits.consoleActionBytesMax) {
-      throw wrong(`the action exceeds ${limits.consoleActionBytesMax} bytes`);
+      throw invalid(`the action exceeds ${limits.consoleActionBytesMax} bytes`);
     }
     parts.push(part);
   }
@@ -43,9 +43,9 @@ export async function readFields(request: IncomingMessage): Promise<Fields> {
   try {
     fields = JSON.parse(Buffer.concat(parts).toString("utf8"));
   } catch {
-    throw wrong("the action is not valid JSON");
+    throw invalid("the action is not valid JSON");
   }
-  if (typeof fields !== "object" || fields === null) throw wrong("expected a JSON object");
+  if (typeof fields !== "object" || fields === null) throw invalid("expected a JSON object");
   return fields as Fields;
 }
 
@@ -54,15 +54,15 @@ export function actionOf(fields: Fields): Action {
   const text = (name: string): string => {
     const value = fields[name];
     if (typeof value === "string" && value.length <= 256) return value;
-    throw wrong(`${name} must be a string of at most 256 characters`);
+    throw invalid(`${name} must be a string of at most 256 characters`);
   };
   const whole = (name: string): number => {
     const value = fields[name];
     if (typeof value === "number" && Number.isSafeInteger(value) && value >= 0) return value;
-    throw wrong(`${name} must be a non-negative integer`);
+    throw invalid(`${name} must be a non-negative integer`);
   };
   const requestId = text("requestId");
-  if (requestId.length < 16) throw wrong("requestId must have at least 16 random characters");
+  if (requestId.length < 16) throw invalid("requestId must have at least 16 random characters");
   const kind = text("kind");
   switch (kind) {
     case "fail-over":
@@ -82,23 +82,23 @@ export function actionOf(fields: Fields): Action {
       return { requestId, kind, ...named, config: textsOf(fields["config"]), isTrial };
     }
     default:
-      throw wrong(`unknown action "${kind}"; valid actions: ${actionKinds}`);
+      throw invalid(`unknown action "${kind}"; valid actions: ${actionKinds}`);
   }
 }
 
 /** The key id or tag of a request. */
 export function targetOf({ target }: Fields): string {
   if (typeof target === "string") return target;
-  throw wrong("target must be a string");
+  throw invalid("target must be a string");
 }
 
 function textsOf(value: unknown): Record<string, string> {
   const entries = typeof value === "object" && value !== null ? Object.entries(value) : [];
-  if (entries.length === 0) throw wrong("config must name the settings to change");
+  if (entries.length === 0) throw invalid("config must name the settings to change");
   return Object.fromEntries(
     entries.map(([name, one]) => {
       if (typeof one === "string") return [name, one];
-      throw wrong(`the value of setting ${name.slice(0, 100)} must be a string`);
+      throw invalid(`the value of setting ${name.slice(0, 100)} must be a string`);
     }),
   );
 }
@@ -117,6 +117,6 @@ export function requireAllowed(action: Action, viewer: Viewer): void {
   throw new CacheError("PERMISSION_DENIED", `${who} needs the ${role} role for this action`);
 }
 
-function wrong(message: string): CacheError {
+function invalid(message: string): CacheError {
   return new CacheError("INVALID_ARGUMENT", message);
 }

@@ -119,7 +119,7 @@ export class NodeConsole implements ConsoleSource {
 
   memory(query: MemoryRequest, respond: (report: MemoryReport | CacheError) => void): void {
     const { backend, clock } = this.#parts;
-    backend.memory.ask(query, after(clock.now(), actionMs), respond);
+    backend.memory.query(query, after(clock.now(), actionMs), respond);
   }
 
   clients(viewer: Viewer): Promise<ClientsView> {

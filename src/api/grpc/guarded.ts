@@ -41,8 +41,10 @@ export function callerOf(call: object): Caller {
 }
 
 /** The node that a caller's certificate names; undefined means none was required. */
-export function provenNode({ shown }: Caller): CertifiedNode | undefined {
-  return shown?.kind === "certificate" && shown.of.kind === "node" ? shown.of : undefined;
+export function provenNode({ presented }: Caller): CertifiedNode | undefined {
+  return presented?.kind === "certificate" && presented.of.kind === "node"
+    ? presented.of
+    : undefined;
 }
 
 /**

@@ -65,7 +65,7 @@ export class NodeRelay {
   }
 
   /** Wraps handlers so that calls for other nodes are relayed. The guard must run first. */
-  around(
+  wrap(
     definition: ServiceDefinition<UntypedServiceImplementation>,
     handlers: UntypedServiceImplementation,
   ): UntypedServiceImplementation {
@@ -113,7 +113,7 @@ export class NodeRelay {
     const address = addressOf(node);
     if (address === undefined) throw new Error(`node ${node} is not a member of this cluster`);
     // The other node would see this node's certificate, and grant its permissions.
-    if (callerOf(call).shown?.kind === "certificate") {
+    if (callerOf(call).presented?.kind === "certificate") {
       const text = `relaying calls to ${node} requires a token, not a client certificate`;
       throw new Error(text);
     }

@@ -56,7 +56,7 @@ function guardServer(
 ): Pick<Server, "addService"> {
   return {
     addService: (definition, handlers) =>
-      server.addService(definition, guarded(guard, definition, relay.around(definition, handlers))),
+      server.addService(definition, guarded(guard, definition, relay.wrap(definition, handlers))),
   };
 }
 

@@ -29,7 +29,7 @@ export class SharedPort {
    * @throws {Error} when no address can be bound
    */
   async listen(address: string, tls?: Pick<TlsListener, "secured">): Promise<number> {
-    const sort: OnSocket = (socket) => this.#sort(socket);
+    const sort: OnSocket = (socket) => this.#dispatch(socket);
     const accept = tls?.secured(sort, ["h2"]) ?? sort;
     const colon = address.lastIndexOf(":");
     const hosts = await lookup(address.slice(0, colon).replace(/^\[|\]$/g, ""), { all: true });
@@ -55,7 +55,7 @@ export class SharedPort {
     for (const socket of this.#silent) socket.destroy();
   }
 
-  #sort(socket: Socket): void {
+  #dispatch(socket: Socket): void {
     // The socket's reader receives the close event.
     socket.on("error", () => undefined);
     if (this.#isClosed) {

@@ -139,7 +139,7 @@ export class RestApi {
       isInAddress && !guard.isOpen
         ? guard.authenticate({ address: socket.remoteAddress ?? "", token })
         : callerOfRequest(request, guard);
-    if (caller.shown?.kind === "token") return caller;
+    if (caller.presented?.kind === "token") return caller;
     const refusal = crossSiteProblem({ headers, ...connectionOf(socket), nodes: nodes() }, false);
     if (refusal !== undefined) throw new CacheError("PERMISSION_DENIED", refusal);
     // A browser sends neither to another site without a preflight request, which is never approved

@@ -52,7 +52,7 @@ export type LogStreamParts = {
   /** Whether to preserve the WAL position for the next worker. Called at shutdown. */
   readonly keepsPosition: () => boolean;
   /** Reports why a task is blocked. An undefined reason clears the report. */
-  readonly onWaiting: (about: string, reason: string | undefined) => void;
+  readonly onWaiting: (subject: string, reason: string | undefined) => void;
   /** Receives changed rows in mapped tables. */
   readonly onChanges: (rows: number) => void;
 };
@@ -112,7 +112,7 @@ class LogStream {
   #sweeping: NodeJS.Timeout | undefined;
   #unusedSlots: ReadonlySet<string> = new Set();
   /** Called with the driver's promise once it has started. */
-  #begun = (_working: Promise<void>): void => undefined;
+  #onStarted = (_working: Promise<void>): void => undefined;
 
   constructor(
     parts: LogStreamParts & { readonly queries: QueryInvalidator | undefined },
@@ -171,7 +171,7 @@ class LogStream {
     const over = new AbortController();
     try {
       await new Promise<void>((resolve, reject) => {
-        this.#begun = (working) => void working.then(resolve, reject);
+        this.#onStarted = (working) => void working.then(resolve, reject);
         const stop = (): void => (this.#driver === undefined ? resolve() : this.#driver.stop());
         signal.addEventListener("abort", stop, { signal: over.signal });
         const ended = (): void => reject(new Error("the database closed the replication stream"));
@@ -219,7 +219,7 @@ class LogStream {
       pause: (isPaused) => void (isPaused ? stream.pause() : stream.resume()),
     });
     this.#driver = driver;
-    this.#begun(driver.run());
+    this.#onStarted(driver.run());
     this.#service.once("start", () => void this.#watch(slot, catalogue, feed, driver));
     return slot.name;
   }

@@ -39,7 +39,7 @@ export type QueryBoardParts = {
   readonly databaseId: string;
   readonly unread: UnreadTables;
   /** Reports a problem by its subject; undefined means resolved. */
-  readonly onWaiting: (about: string, reason: string | undefined) => void;
+  readonly onWaiting: (subject: string, reason: string | undefined) => void;
 };
 
 /** A snapshot of the system catalogs. */

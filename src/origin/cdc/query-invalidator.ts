@@ -36,7 +36,7 @@ export type QueryInvalidatorParts = {
   /** Counts tags that were invalidated without `invalidate`. */
   readonly onInvalidated: (tags: number) => void;
   /** Reports a problem by its subject; undefined means resolved. */
-  readonly onWaiting: (about: string, reason: string | undefined) => void;
+  readonly onWaiting: (subject: string, reason: string | undefined) => void;
 };
 
 const reviewMs = 1000;

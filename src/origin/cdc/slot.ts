@@ -34,7 +34,7 @@ export type OpenSlot = {
   readonly isTemporary: boolean;
   /** The schema snapshot for which the cache is up to date with the slot, if any. */
   readonly tables: string | undefined;
-  /** The persistent name for a snapshot; undefined = the slot may not outlast its worker. */
+  /** The persistent name for a snapshot; undefined means the slot may not outlast its worker. */
   readonly nameFor: (tables: string) => string | undefined;
   /** The name under which the slot is handed over to the next worker. */
   readonly handoverName: (tables: string) => string;

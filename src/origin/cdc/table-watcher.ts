@@ -79,7 +79,9 @@ const noFreeSlotText =
 type SnapshotPoint = {
   /** The next transaction ID. */
   readonly next: bigint;
-  /** The end of the WAL after all earlier transactions finished; undefined = some are running. */
+  /**
+   * The end of the WAL after all earlier transactions finished; undefined means some are running.
+   */
   end: LogPosition | undefined;
 };
 
@@ -130,11 +132,11 @@ export class TableWatcher {
     if (this.#facts.cleared === undefined) await this.#compare(isKnown ? before : undefined);
     for (;;) {
       this.#parts.signal.throwIfAborted();
-      await this.#take();
+      await this.#step();
     }
   }
 
-  async #take(): Promise<void> {
+  async #step(): Promise<void> {
     const { database, settings, read, clear } = this.#parts;
     switch (nextWatchStep(this.#facts)) {
       case "read": {

@@ -8,44 +8,48 @@ import { inSql, plain, type TableContext, wantedOf } from "./table-facts.js";
 
 export const generatedOption = "publish_generated_columns = stored";
 
-type Lacking = { readonly table: string; readonly problem: string; readonly isNeeded: boolean };
+type MissingIdentity = {
+  readonly table: string;
+  readonly problem: string;
+  readonly isNeeded: boolean;
+};
 
 /** Whether the WAL has all old column values of the table, or of some of its partitions. */
 function isFull({ snapshot, top }: TableContext): boolean {
   return top.is_full === true || snapshot.parts.some(({ identity }) => identity === null);
 }
 
-function lackingIn(about: TableContext): readonly Lacking[] {
-  return [...partsLacking(about), ...topLacking(about)];
+function lackingIn(context: TableContext): readonly MissingIdentity[] {
+  return [...partsLacking(context), ...topLacking(context)];
 }
 
 /** Whether the table has, or should have, REPLICA IDENTITY FULL. */
-export function wantsAll(about: TableContext): boolean {
-  return isFull(about) || lackingIn(about).length > 0;
+export function wantsAll(context: TableContext): boolean {
+  return isFull(context) || lackingIn(context).length > 0;
 }
 
 /** The findings' SQL can be run in this order while the table is being written. */
-export function identityFindings(about: TableContext): OriginFinding[] {
-  const { top, publication } = about;
+export function identityFindings(context: TableContext): OriginFinding[] {
+  const { top, publication } = context;
   const findings: OriginFinding[] = [];
-  const name = nameOf(about.table);
+  const name = nameOf(context.table);
   const refuses = `PostgreSQL rejects updates of ${name} with REPLICA IDENTITY FULL`;
-  if (publication?.lacks_generated && top.has_generated && wantsAll(about)) {
+  if (publication?.lacks_generated && top.has_generated && wantsAll(context)) {
     const problem = `${refuses} while publication ${publication.name} omits its generated columns`;
     const fix = `ALTER PUBLICATION ${publication.name} SET (${generatedOption});`;
     findings.push(needed(problem, fix));
   }
   const narrow = top.narrow.map(quoted).join(", ");
-  if (narrow !== "" && isFull(about)) {
+  if (narrow !== "" && isFull(context)) {
     const problem = `${refuses} while publication ${narrow} omits columns`;
     findings.push(needed(problem, `-- make ${narrow} publish all columns of the table`));
   }
   const first = narrow === "" ? "" : `-- once ${narrow} publishes all columns of the table: `;
-  for (const { table, problem, isNeeded } of lackingIn(about)) {
+  for (const { table, problem, isNeeded } of lackingIn(context)) {
     const fix = `${first}ALTER TABLE ${table} REPLICA IDENTITY FULL;`;
     findings.push({ problem, cure: fix, isNeeded });
   }
-  const unlogged = wantedOf(about).filter((column) => top.unlogged.includes(column));
+  const unlogged = wantedOf(context).filter((column) => top.unlogged.includes(column));
   if (unlogged.length > 0) {
     const problem = `generated columns of ${name} are not replicated: ${unlogged.join(", ")}`;
     const fix = "-- map the columns that they are generated from instead";
@@ -54,9 +58,9 @@ export function identityFindings(about: TableContext): OriginFinding[] {
   return findings;
 }
 
-function partsLacking(about: TableContext): Lacking[] {
-  const { snapshot } = about;
-  const published = loggableColumns(about);
+function partsLacking(context: TableContext): MissingIdentity[] {
+  const { snapshot } = context;
+  const published = loggableColumns(context);
   return snapshot.parts.flatMap(({ name, identity }) => {
     const missing =
       identity === null ? [] : published.filter((column) => !identity.includes(column));
@@ -74,11 +78,11 @@ function partsLacking(about: TableContext): Lacking[] {
  * For changes published under the table's own name, its replica identity determines the old values
  * in the WAL.
  */
-function topLacking(about: TableContext): Lacking[] {
-  const { table, snapshot, top, publication } = about;
+function topLacking(context: TableContext): MissingIdentity[] {
+  const { table, snapshot, top, publication } = context;
   const isPublishedWhole = top.kind === "p" && (publication?.via_root ?? true);
   if (!isPublishedWhole || top.is_full !== false) return [];
-  const published = loggableColumns(about);
+  const published = loggableColumns(context);
   const isEnough = snapshot.parts.every(({ identity }) => {
     return identity !== null && published.every((column) => identity.includes(column));
   });
@@ -89,9 +93,9 @@ function topLacking(about: TableContext): Lacking[] {
 }
 
 /** The requested columns that exist and can appear in the WAL. */
-function loggableColumns(about: TableContext): readonly string[] {
-  const { snapshot, top } = about;
-  return wantedOf(about).filter((column) => {
+function loggableColumns(context: TableContext): readonly string[] {
+  const { snapshot, top } = context;
+  return wantedOf(context).filter((column) => {
     return snapshot.columns.includes(column) && !top.unlogged.includes(column);
   });
 }

@@ -242,7 +242,7 @@ export async function fenceFindings({ database, role }: TrialParts): Promise<Ori
        FROM pg_class WHERE relnamespace = to_regnamespace('holdfast')
          AND relname IN ('caches', 'fence'))
      SELECT count(*) = 2 AS exist, COALESCE(bool_and(usable), true) AND (count(*) = 2
-       -- The worker makes what is missing if it finds no fence.
+       -- Without a fence table, the worker creates the missing objects.
        OR NOT COALESCE(bool_or(name = 'fence'), false)
          AND has_database_privilege(current_database(), 'CREATE')
          AND COALESCE(has_schema_privilege(to_regnamespace('holdfast'), 'CREATE')

@@ -14,7 +14,7 @@ export type Publication = {
 };
 
 /** The mapped table itself, which may have no rows of its own. */
-export type Top = {
+export type RootTable = {
   readonly kind: string | null;
   /** Whether the WAL has all old values for changes published under the table's own name. */
   readonly is_full: boolean | null;
@@ -32,7 +32,7 @@ export type Top = {
 export type TableContext = {
   readonly table: MappedTable;
   readonly snapshot: SchemaSnapshot;
-  readonly top: Top;
+  readonly top: RootTable;
   readonly publication: Publication | undefined;
 };
 
@@ -52,7 +52,7 @@ export function plain(name: string): string {
   return name.replace(/"([a-z_][a-z0-9_]*)"/g, "$1");
 }
 
-const absent: Top = {
+const absent: RootTable = {
   ...{ kind: null, is_full: null, published: null, listed: null },
   ...{ has_generated: false, unlogged: [], narrow: [] },
 };
@@ -106,9 +106,9 @@ export async function topOf(
   database: Database,
   { schema, table }: MappedTable,
   { publication, snapshot }: { readonly publication: string; readonly snapshot: SchemaSnapshot },
-): Promise<Top> {
+): Promise<RootTable> {
   const parts = snapshot.parts.map(({ oid }) => oid);
-  const [top] = await database.rows<Top>(facts, [schema, table, publication, parts]);
+  const [top] = await database.rows<RootTable>(facts, [schema, table, publication, parts]);
   return top ?? absent;
 }
 

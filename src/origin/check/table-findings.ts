@@ -17,7 +17,7 @@ export async function tableFindings(
   database: Database,
   { publication, tables }: Followed,
 ): Promise<readonly OriginFinding[]> {
-  const its = quoted(publication);
+  const pubSql = quoted(publication);
   const facts = await publicationOf(database, publication);
   const snapshots = (await snapshotOf(database, { publication, tables })).tables;
   const first: OriginFinding[] = [];
@@ -28,26 +28,26 @@ export async function tableFindings(
     const snapshot = snapshots[at];
     if (snapshot === undefined) continue;
     const top = await topOf(database, table, { publication, snapshot });
-    const about = { table, snapshot, top, publication: facts && { name: its, ...facts } };
+    const context = { table, snapshot, top, publication: facts && { name: pubSql, ...facts } };
     hasGenerated ||= top.has_generated;
-    const problem = absence(about);
+    const problem = missingTableFinding(context);
     if (problem !== undefined) {
       last.push(problem);
       continue;
     }
     present.push(tableInSql(table));
-    first.push(...partlyPublished(about), ...identityFindings(about));
+    first.push(...partlyPublished(context), ...identityFindings(context));
     // An unlogged table cannot be in a publication.
-    (facts === undefined ? first : last).push(...unlogged(about));
-    last.push(...publishedFindings(about));
+    (facts === undefined ? first : last).push(...unlogged(context));
+    last.push(...publishedFindings(context));
   }
   if (facts === undefined) {
     const options = hasGenerated ? `${rootOption}, ${generatedOption}` : rootOption;
     const all = present.length === 0 ? "" : `FOR TABLE ${present.join(", ")} `;
-    const fix = `CREATE PUBLICATION ${its} ${all}WITH (${options});`;
+    const fix = `CREATE PUBLICATION ${pubSql} ${all}WITH (${options});`;
     first.push(needed(`publication ${publication} does not exist`, fix));
   } else if (!facts.complete) {
-    const fix = `ALTER PUBLICATION ${its} SET (publish = 'insert, update, delete, truncate');`;
+    const fix = `ALTER PUBLICATION ${pubSql} SET (publish = 'insert, update, delete, truncate');`;
     first.push(needed(`publication ${publication} does not publish all kinds of changes`, fix));
   }
   // Several tables may need the same setting of the publication.
@@ -59,7 +59,7 @@ export async function tableFindings(
   });
 }
 
-function absence({ table, snapshot, top }: TableContext): OriginFinding | undefined {
+function missingTableFinding({ table, snapshot, top }: TableContext): OriginFinding | undefined {
   const name = nameOf(table);
   if (snapshot.oid === null) {
     return needed(`table ${name} does not exist`, `-- create ${name}, or correct the mapping`);
@@ -87,12 +87,12 @@ function missing(what: string): string {
 }
 
 /** For a table that is only partly published, or lacks columns for REPLICA IDENTITY FULL. */
-function partlyPublished(about: TableContext): OriginFinding[] {
-  const { table, snapshot, top, publication } = about;
+function partlyPublished(context: TableContext): OriginFinding[] {
+  const { table, snapshot, top, publication } = context;
   if (publication === undefined) return [];
   const { listed } = top;
-  const isShort = wantedOf(about).some((column) => listed?.includes(column) === false);
-  const isPart = isShort || (listed !== null && wantsAll(about));
+  const isShort = wantedOf(context).some((column) => listed?.includes(column) === false);
+  const isPart = isShort || (listed !== null && wantsAll(context));
   if (!isPart && !snapshot.parts.some(({ isFiltered }) => isFiltered)) return [];
   const one = tableInSql(table);
   // In one transaction, so that no change is left out meanwhile.
@@ -102,29 +102,29 @@ function partlyPublished(about: TableContext): OriginFinding[] {
   return [needed(missing(nameOf(table)), `BEGIN; ${steps.join(" ")} COMMIT;`)];
 }
 
-function publishedFindings(about: TableContext): OriginFinding[] {
-  const { table, snapshot, top, publication } = about;
+function publishedFindings(context: TableContext): OriginFinding[] {
+  const { table, snapshot, top, publication } = context;
   const name = nameOf(table);
-  const wanted = wantedOf(about);
+  const wanted = wantedOf(context);
   const unknown = wanted.filter((column) => !snapshot.columns.includes(column));
   const findings =
     unknown.length === 0
       ? []
       : [needed(`${name} has no column ${unknown.join(", ")}`, "-- correct the mapping")];
   if (publication === undefined) return findings;
-  const { name: its } = publication;
-  if (partlyPublished(about).length === 0) {
+  const { name: pubSql } = publication;
+  if (partlyPublished(context).length === 0) {
     const left = snapshot.parts.filter(({ loggedAs }) => loggedAs === null);
     const isWhole = top.published !== true && left.length === snapshot.parts.length;
     const own = [{ said: name, one: tableInSql(table) }];
     const parts = left.map((part) => ({ said: part.name, one: inSql(part.name) }));
     for (const { said, one } of isWhole ? own : parts) {
-      findings.push(needed(missing(said), `ALTER PUBLICATION ${its} ADD TABLE ${one};`));
+      findings.push(needed(missing(said), `ALTER PUBLICATION ${pubSql} ADD TABLE ${one};`));
     }
   }
   if (top.kind === "p" && !publication.via_root) {
     const problem = `changes of ${name} are published under the names of its partitions`;
-    findings.push(needed(problem, `ALTER PUBLICATION ${its} SET (${rootOption});`));
+    findings.push(needed(problem, `ALTER PUBLICATION ${pubSql} SET (${rootOption});`));
   }
   return findings;
 }

@@ -133,7 +133,7 @@ export class TableSource implements Source {
 
   #itemOf(row: LoadedRow | undefined, key: string): SourceItem | undefined {
     if (row === undefined || row.value === null) return undefined;
-    // Its changes will be invalidated under the key that the mapping gives, and under no other ⚑.
+    // Changes to the row invalidate only the key that the mapping produces ⚑.
     // ⚑ row-has-one-key
     if (this.#rows.keyOf(row) !== key) return undefined;
     // With the mapping's tags, a change of one row would invalidate all items that share them.

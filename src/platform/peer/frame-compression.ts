@@ -15,13 +15,13 @@ const backoffFrames = 32;
 const level = 1;
 
 export class FrameCompression {
-  #rest = 0;
+  #framesToSkip = 0;
 
   /** Whether a frame of this size should be compressed. */
   shouldCompress(bytes: number): boolean {
     if (bytes < bytesMin) return false;
-    if (this.#rest === 0) return true;
-    this.#rest--;
+    if (this.#framesToSkip === 0) return true;
+    this.#framesToSkip--;
     return false;
   }
 
@@ -31,7 +31,7 @@ export class FrameCompression {
       const isSmaller = error === null && compressed.length < plain.length * (1 - savedMin);
       if (isSmaller) done(encodePeerFrame({ compressed }));
       else {
-        this.#rest = backoffFrames;
+        this.#framesToSkip = backoffFrames;
         done(plain);
       }
     });

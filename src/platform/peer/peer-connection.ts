@@ -66,7 +66,7 @@ export function awaitHello(
 }
 
 export class PeerConnection implements FrameListener {
-  readonly guest: PeerProcess;
+  readonly peerProcess: PeerProcess;
   readonly facts: HelloFacts;
   /** Distinguishes the two connections that an earlier release opens. */
   readonly lane: number;
@@ -75,7 +75,9 @@ export class PeerConnection implements FrameListener {
   readonly supportsFragments: boolean;
   /** Whether the connection is usable in both directions. */
   readonly isBidirectional: boolean;
-  /** How this node admitted the peer process; undefined = its messages here are not accepted. */
+  /**
+   * How this node admitted the peer process; undefined means its messages here are not accepted.
+   */
   admission: "welcome" | "beside" | undefined;
   /** Whether the peer accepts messages on this connection. */
   isListenedTo: boolean;
@@ -90,12 +92,12 @@ export class PeerConnection implements FrameListener {
   #unconfirmedBytes = 0;
   #receiptBytes = receiptBytes.min;
   /** The frame being reassembled, and the bytes received so far. */
-  #whole: Buffer | undefined;
+  #reassembled: Buffer | undefined;
   #wholeBytes = 0;
   #isEnded = false;
 
   constructor({ stream, peer, hello, isDialed, isBidirectional, events }: ConnectionOptions) {
-    this.guest = { node: peer, process: hello.process, address: hello.address };
+    this.peerProcess = { node: peer, process: hello.process, address: hello.address };
     this.facts = factsOf(hello);
     this.lane = hello.lane;
     this.isDialed = isDialed;
@@ -143,7 +145,7 @@ export class PeerConnection implements FrameListener {
   closed(closeStatus: CloseStatus): void {
     if (this.#isEnded) return;
     this.#isEnded = true;
-    this.#whole = undefined;
+    this.#reassembled = undefined;
     this.#events.ended(this, closeStatus);
   }
 
@@ -192,15 +194,16 @@ export class PeerConnection implements FrameListener {
 
   #takePart(part: Uint8Array, wholeBytes: number): void {
     const filled = this.#wholeBytes + part.length;
-    const isValid = wholeBytes === (this.#whole?.length ?? wholeBytes) && filled <= wholeBytes;
+    const isValid =
+      wholeBytes === (this.#reassembled?.length ?? wholeBytes) && filled <= wholeBytes;
     if (!isValid || wholeBytes > peerFrameBytesMax) {
       this.#refuse("inconsistent frame fragments");
       return;
     }
-    const whole = this.#whole ?? bufferOf(wholeBytes);
+    const whole = this.#reassembled ?? bufferOf(wholeBytes);
     whole.set(part, this.#wholeBytes);
     const isComplete = filled === wholeBytes;
-    this.#whole = isComplete ? undefined : whole;
+    this.#reassembled = isComplete ? undefined : whole;
     this.#wholeBytes = isComplete ? 0 : filled;
     const frame = isComplete ? this.#decode(whole) : undefined;
     if (frame !== undefined) this.#deliver(frame);

@@ -57,7 +57,7 @@ export class PeerDialer {
   #blocker: string | undefined;
   /** Tried in turn until one leads to the peer. */
   #addresses: readonly string[];
-  #turn = 0;
+  #addressIndex = 0;
 
   /** @param onChange called when the peer was reached, or an attempt has failed */
   constructor(options: PeerDialerOptions, onChange: () => void) {
@@ -73,7 +73,7 @@ export class PeerDialer {
   }
 
   get address(): string {
-    return this.#addresses[this.#turn % this.#addresses.length] ?? "";
+    return this.#addresses[this.#addressIndex % this.#addresses.length] ?? "";
   }
 
   /** Whether an attempt is in progress, and none has failed before. */
@@ -92,7 +92,7 @@ export class PeerDialer {
     const fresh = addresses.findIndex((address) => !before.includes(address));
     const isOpen = this.#connection !== undefined;
     const stays = !isMoved && (fresh < 0 || isOpen) && addresses.includes(present);
-    this.#turn = stays ? addresses.indexOf(present) : isMoved ? 0 : Math.max(0, fresh);
+    this.#addressIndex = stays ? addresses.indexOf(present) : isMoved ? 0 : Math.max(0, fresh);
     if (present === this.address) return;
     this.disconnect();
     this.#failures = 0;
@@ -229,7 +229,7 @@ export class PeerDialer {
     this.#reportOneWay(why);
     this.disconnect();
     // A peer that asked for a retry is at this address, so do not rotate to the next.
-    if (pauseMs === undefined) this.#turn++;
+    if (pauseMs === undefined) this.#addressIndex++;
     const longest = Math.min(backoffMs.max, backoffMs.first * 2 ** Math.min(this.#failures, 10));
     this.#failures++;
     const pause = pauseMs ?? longest * (0.5 + Math.random() / 2);

@@ -138,7 +138,7 @@ export class PeerLink {
       this.#use(carrier ?? offers().find(({ admission }) => admission === "welcome"));
       return;
     }
-    this.#use(carrier?.guest.process === reached.guest.process ? carrier : reached);
+    this.#use(carrier?.peerProcess.process === reached.peerProcess.process ? carrier : reached);
     const isSpare = yields && reached.isDialed && !reached.isRetiring;
     if (isSpare && this.#successorOf(reached) !== undefined) this.#dialer.retire();
   }
@@ -175,8 +175,10 @@ export class PeerLink {
     this.#clear();
   }
 
-  #successorOf({ guest }: PeerConnection): PeerConnection | undefined {
-    return this.#options.offers().find((offer) => offer.guest.process === guest.process);
+  #successorOf({ peerProcess }: PeerConnection): PeerConnection | undefined {
+    return this.#options
+      .offers()
+      .find((offer) => offer.peerProcess.process === peerProcess.process);
   }
 
   #use(carrier: PeerConnection | undefined): void {

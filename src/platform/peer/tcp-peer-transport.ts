@@ -40,7 +40,7 @@ export type TcpPeerTransportOptions = {
   readonly tls?: PeerTls | undefined;
   /** The limit on queued bytes per peer. Default: limits.peerQueueBytesMax. */
   readonly queueBytesMax?: number;
-  /** The address of this node that is advertised to peers; empty = they know it. */
+  /** The address of this node that is advertised to peers; empty means they know it. */
   readonly address?: string;
   /**
    * The information advertised to peers. Default: the versions of this release, and no request to
@@ -100,7 +100,9 @@ export class TcpPeerTransport implements PeerTransport {
     });
   }
 
-  onPeerConnect(receive: (guest: PeerProcess, others: readonly PeerProcess[]) => Admission): void {
+  onPeerConnect(
+    receive: (peerProcess: PeerProcess, others: readonly PeerProcess[]) => Admission,
+  ): void {
     this.#admitPeer = receive;
   }
 
@@ -151,7 +153,7 @@ export class TcpPeerTransport implements PeerTransport {
   /** Disconnects peers that this node must no longer talk to. */
   #disconnectRejected(): void {
     for (const connection of [...this.#connections]) {
-      const details = this.#hello.blocker(connection.guest.node, connection.facts);
+      const details = this.#hello.blocker(connection.peerProcess.node, connection.facts);
       if (details !== undefined) connection.end({ code: status.FAILED_PRECONDITION, details });
     }
   }
@@ -209,18 +211,18 @@ export class TcpPeerTransport implements PeerTransport {
   }
 
   readonly #events: ConnectionEvents = {
-    received: ({ guest }, frame) => this.#receive(guest, frame),
-    opened: (connection) => this.#links.get(connection.guest.node)?.opened(connection),
-    retired: ({ guest }) => {
-      for (const one of this.#inboundFrom(guest.node)) {
-        if (one.isDialed && one.guest.process === guest.process) one.isSuccessor = true;
+    received: ({ peerProcess }, frame) => this.#receive(peerProcess, frame),
+    opened: (connection) => this.#links.get(connection.peerProcess.node)?.opened(connection),
+    retired: ({ peerProcess }) => {
+      for (const one of this.#inboundFrom(peerProcess.node)) {
+        if (one.isDialed && one.peerProcess.process === peerProcess.process) one.isSuccessor = true;
       }
     },
     ended: (connection, closeStatus) => {
       this.#connections.delete(connection);
-      this.#links.get(connection.guest.node)?.ended(connection, closeStatus);
+      this.#links.get(connection.peerProcess.node)?.ended(connection, closeStatus);
       const isDrained = connection.isRetiring && closeStatus.code === status.OK;
-      if (!isDrained) this.#reportLoss(connection.guest.node);
+      if (!isDrained) this.#reportLoss(connection.peerProcess.node);
     },
   };
 
@@ -232,8 +234,8 @@ export class TcpPeerTransport implements PeerTransport {
 
   /** The connections on which messages from this node ID are accepted. */
   #inboundFrom(node: NodeId): readonly PeerConnection[] {
-    return [...this.#connections].filter(({ guest, admission }) => {
-      return guest.node === node && admission !== undefined;
+    return [...this.#connections].filter(({ peerProcess, admission }) => {
+      return peerProcess.node === node && admission !== undefined;
     });
   }
 
@@ -270,8 +272,8 @@ export class TcpPeerTransport implements PeerTransport {
     stream.write(encodePeerFrame({ hello: this.#hello.to(peer) }), () => undefined);
     // A process dials again only when it has lost its connection, or the one that replaced it.
     for (const older of this.#inboundFrom(peer)) {
-      const isIts = older.isSuccessor || (!older.isDialed && older.lane === lane);
-      if (isIts && older.guest.process === process) older.end();
+      const isReplaced = older.isSuccessor || (!older.isDialed && older.lane === lane);
+      if (isReplaced && older.peerProcess.process === process) older.end();
     }
     // A node with TLS sends nothing to an unauthenticated caller.
     const isBidirectional = this.#options.tls === undefined || proven !== undefined;
@@ -283,7 +285,7 @@ export class TcpPeerTransport implements PeerTransport {
   }
 
   #receiveDialed(connection: PeerConnection): Admission {
-    const admission = this.#admit(connection.guest);
+    const admission = this.#admit(connection.peerProcess);
     if (admission === "welcome" || admission === "beside") connection.admission = admission;
     return admission;
   }
@@ -292,12 +294,12 @@ export class TcpPeerTransport implements PeerTransport {
    * Asks the host whether to admit a process. An accepted process displaces others with the same
    * node ID.
    */
-  #admit(guest: PeerProcess): Admission {
-    const others = this.#inboundFrom(guest.node).filter(
-      (one) => one.guest.process !== guest.process,
+  #admit(peerProcess: PeerProcess): Admission {
+    const others = this.#inboundFrom(peerProcess.node).filter(
+      (one) => one.peerProcess.process !== peerProcess.process,
     );
-    const processes = new Map(others.map((one) => [one.guest.process, one.guest]));
-    const admission = this.#admitPeer(guest, [...processes.values()]);
+    const processes = new Map(others.map((one) => [one.peerProcess.process, one.peerProcess]));
+    const admission = this.#admitPeer(peerProcess, [...processes.values()]);
     if (admission === "welcome") for (const other of others) other.end();
     return admission;
   }

@@ -41,7 +41,7 @@ function endsOf(stream: Stream): { first: Reply; last: Reply } {
   return { first: first ? entryReply(first) : null, last: last ? entryReply(last) : null };
 }
 
-function heads(stream: Stream): Record<string, Reply> {
+function summaryFields(stream: Stream): Record<string, Reply> {
   const keys = Math.ceil(stream.length / nodeEntries);
   return {
     length: stream.length,
@@ -90,7 +90,7 @@ function full(stream: Stream, count: number): Reply {
     return mapOf({ ...fields, "pel-count": pelCount ?? 0, pending: rows, consumers });
   });
   const entries = entryReplies(stream.range(lowestId, highestId, max));
-  return mapOf({ ...heads(stream), entries, groups: shown });
+  return mapOf({ ...summaryFields(stream), entries, groups: shown });
 }
 
 function info(items: Items, args: Args): Reply {
@@ -102,7 +102,7 @@ function info(items: Items, args: Args): Reply {
     case "STREAM": {
       if (args.length === 3) {
         const { first, last } = endsOf(stream);
-        const counts = { ...heads(stream), groups: groups.all().length };
+        const counts = { ...summaryFields(stream), groups: groups.all().length };
         return mapOf({ ...counts, "first-entry": first, "last-entry": last });
       }
       const isCounted = args.length === 6 && upper(args[4]) === "COUNT";

@@ -165,7 +165,7 @@ class Unpacker {
       lua.lua_pushnumber(state, this.#number(2 ** (first - 0xcc)));
     } else if (first >= 0xd0 && first <= 0xd3) {
       const bytes = 2 ** (first - 0xd0);
-      const value = BigInt.asIntN(bytes * 8, this.#whole(bytes));
+      const value = BigInt.asIntN(bytes * 8, this.#readInteger(bytes));
       lua.lua_pushnumber(state, Number(value));
     } else if (first >= 0xd9 && first <= 0xdb) {
       this.#text(state, this.#number(2 ** (first - 0xd9)));
@@ -183,7 +183,7 @@ class Unpacker {
     return from;
   }
 
-  #whole(bytes: number): bigint {
+  #readInteger(bytes: number): bigint {
     let value = 0n;
     const from = this.#take(bytes);
     for (let at = from; at < from + bytes; at++) {
@@ -193,7 +193,7 @@ class Unpacker {
   }
 
   #number(bytes: number): number {
-    return bytes === 1 ? (this.#bytes[this.#take(1)] ?? 0) : Number(this.#whole(bytes));
+    return bytes === 1 ? (this.#bytes[this.#take(1)] ?? 0) : Number(this.#readInteger(bytes));
   }
 
   #text(state: LuaState, length: number): void {

@@ -132,7 +132,7 @@ export class PatternSearch {
       const end = this.#endOfItem(at);
       const repeated = pattern[end];
       if (repeated === star || repeated === plus) {
-        return this.#max(offset, { at, end, least: repeated === plus ? 1 : 0 });
+        return this.#greedyMatch(offset, { at, end, least: repeated === plus ? 1 : 0 });
       }
       if (repeated === minus) return this.#lazyMatch(offset, at, end);
       const fits = this.#fits(offset, at, end);
@@ -194,7 +194,7 @@ export class PatternSearch {
     return isInverted;
   }
 
-  #max(
+  #greedyMatch(
     offset: number,
     { at, end, least }: { readonly at: number; readonly end: number; readonly least: number },
   ): number | undefined {

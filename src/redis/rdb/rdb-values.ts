@@ -117,7 +117,7 @@ export function skipModuleData(input: RdbInput): void {
   }
 }
 
-// biome-ignore lint/correctness/useYield: like every reader, it must not read before it is asked
+// biome-ignore lint/correctness/useYield: like every reader, it must read lazily
 function* moduleValue(input: RdbInput): Iterable<Part> {
   // A module id has nine 6-bit characters and a 10-bit version.
   const id = Buffer.alloc(8);

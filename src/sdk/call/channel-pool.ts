@@ -93,7 +93,7 @@ const never = Number.POSITIVE_INFINITY;
 export type ChannelPoolParts = {
   /** Records lost connections, and decides how long to avoid a node. */
   readonly health: NodeHealth;
-  /** Monotonic milliseconds. */
+  /** The monotonic clock, in milliseconds. */
   readonly now: () => number;
   /** Whether the node is in the cluster. Others are reconnected only when a request needs them. */
   readonly isMember: (address: string) => boolean;
@@ -304,11 +304,11 @@ export class ChannelPool {
     if (state !== connectivityState.IDLE) {
       link.retryAt = at + backoffDelay(++link.failures, urgentBackoff);
     }
-    const again = (): void => {
+    const reconnect = (): void => {
       if (this.#links.get(address) !== link || !isMember(address)) return;
       const { client } = link.retryAt === never ? link : this.#open(address, link);
       client.getChannel().getConnectivityState(true);
     };
-    setTimeout(again, health.suspectUntil(address) - at).unref();
+    setTimeout(reconnect, health.suspectUntil(address) - at).unref();
   }
 }

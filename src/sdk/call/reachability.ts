@@ -67,7 +67,7 @@ export class ClusterReachability {
   #remoteProbedAt = longAgo;
   /** When a remote node last responded although the local ones report a partition. */
   #remoteReachedAt = longAgo;
-  #turn = 0;
+  #roundRobin = 0;
   #timer: NodeJS.Timeout | undefined;
 
   constructor(parts: ReachabilityParts) {
@@ -176,7 +176,7 @@ export class ClusterReachability {
     const { nodes, answers, now } = this.#parts;
     const others = nodes.elsewhere.length > 0 ? nodes.elsewhere : nodes.addresses;
     const silent = others.filter((one) => !this.#hasReported(one, now()));
-    const next = silent[this.#turn++ % Math.max(1, silent.length)];
+    const next = silent[this.#roundRobin++ % Math.max(1, silent.length)];
     if (next === undefined || !(await answers(next)) || this.#entry === undefined) return;
     this.#recordDetours(next);
     this.#remoteReached();
@@ -189,7 +189,7 @@ export class ClusterReachability {
     const { health, answers, now } = this.#parts;
     let via: string | undefined;
     for (let count = 0; count < Math.min(concurrentProbesMax, remote.length); count++) {
-      const address = remote[this.#turn++ % remote.length] ?? "";
+      const address = remote[this.#roundRobin++ % remote.length] ?? "";
       void answers(address).then((isReachable) => {
         if (isReachable) {
           via ??= address;

@@ -56,7 +56,7 @@ export class Router {
   #fenced: ReadonlySet<string> = new Set();
   /** The last foreign cluster to respond, and when it became the only one responding. */
   #foreignCluster: { readonly id: string; readonly since: number } | undefined;
-  #turn = 0;
+  #roundRobin = 0;
   /** The cached direct route to each primary, indexed by the shard's position in the map. */
   #direct: (Route | undefined)[] = [];
 
@@ -116,7 +116,7 @@ export class Router {
       this.#map = emptyMap;
     }
     this.#foreignCluster = undefined;
-    if (map.mapVersion >= this.#map.mapVersion) this.#renew(map, now);
+    if (map.mapVersion >= this.#map.mapVersion) this.#updateMap(map, now);
     return true;
   }
 
@@ -126,12 +126,12 @@ export class Router {
     return now - this.#foreignCluster.since >= foreignClusterMs;
   }
 
-  #renew(map: ClusterMap, now: number): void {
+  #updateMap(map: ClusterMap, now: number): void {
     const before = this.#map;
     for (const shard of map.shards) this.#record(before.shards[shard.id], shard, now);
     const ahead = before.shards.filter((shard) => isNewer(shard, map.shards[shard.id]));
     const newer = ahead.filter((shard) => map.shards[shard.id] !== undefined);
-    this.#take(mapWithShards(map, newer));
+    this.#setMap(mapWithShards(map, newer));
     this.#addresses = this.#sortedAddresses();
     const fenced = [...map.nodes.values()].filter((node) => node.state === "FENCED");
     this.#fenced = new Set(fenced.map((node) => node.address));
@@ -145,7 +145,7 @@ export class Router {
     const isGone = before === undefined && shard.epoch <= this.#map.mapVersion;
     if (isGone || !isNewer(shard, before)) return false;
     this.#record(before, shard, now);
-    this.#take(mapWithShards(this.#map, [shard]));
+    this.#setMap(mapWithShards(this.#map, [shard]));
     return true;
   }
 
@@ -245,7 +245,7 @@ export class Router {
     return { address, epoch, latestEpoch: epoch, settled: address === this.primaryAddress(shard) };
   }
 
-  #take(map: ClusterMap): void {
+  #setMap(map: ClusterMap): void {
     this.#map = map;
     this.#direct = map.shards.map((shard) => {
       const address = this.primaryAddress(shard);
@@ -269,7 +269,7 @@ export class Router {
     const replicas = (shard?.inSync ?? [])
       .map(({ node }) => this.addressOf(node))
       .filter((address) => address !== undefined);
-    const turn = this.#turn++;
+    const turn = this.#roundRobin++;
     const near = rotated(this.nearby, turn);
     const rest = [...near, ...rotated(this.#addresses.slice(this.#nearby), turn)];
     const isRemote = [...tried].some((address) => !near.includes(address));

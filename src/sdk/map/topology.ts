@@ -144,7 +144,7 @@ export class TopologyWatcher {
     this.#watched = address;
     stream.on("data", (message: cache.v1.WatchTopologyResponse) => {
       this.#failures = 0;
-      this.#take(message, stream);
+      this.#onMessage(message, stream);
     });
     stream.on("error", () => this.#ended(stream));
     stream.on("end", () => this.#ended(stream));
@@ -202,7 +202,7 @@ export class TopologyWatcher {
     return mapOfReply(await callUnary(topologyServiceDefinition.getTopology, {}, target));
   }
 
-  #take(
+  #onMessage(
     message: cache.v1.WatchTopologyResponse,
     stream: ClientReadableStream<cache.v1.WatchTopologyResponse>,
   ): void {

@@ -49,8 +49,8 @@ export class InvalidationFeed {
           positions.advance(shard, update);
         },
         ...(flushed && { flushed }),
-        forgetAll: () => {
-          positions.forgetAll();
+        clear: () => {
+          positions.clear();
           replaced();
         },
       },

@@ -69,7 +69,7 @@ export class KeyWatches {
       ...parts,
       consumer: {
         shard: (id, slots) => shards.shard(id, slots),
-        forgetAll: () => shards.forgetAll(),
+        clear: () => shards.clear(),
         apply: (_shard, { slots, gap, events }) => {
           const isChanged = events.some((one) => one.kind === "key" && bytesEqual(one.key, bytes));
           // A subscription's first message carries the slots. Earlier changes may have been missed.

@@ -60,7 +60,7 @@ export class NearCache {
     if (isPaused) {
       this.#follower?.close();
       this.#follower = undefined;
-      this.table.forgetAll();
+      this.table.clear();
       return;
     }
     const { settings, clientId, ...shared } = this.#parts;

@@ -121,7 +121,7 @@ export class NearReader<Value> {
     const requestedAt = now();
     return ({ valueLength, nearTtlMs, ttlMs, ageMs, version, tags, position }, value, node) => {
       if (nearTtlMs === 0) return;
-      // Changes up to that position will not be delivered again: the copy must have had them ⚑.
+      // Changes up to that position are not redelivered, so the replica must have had them ⚑.
       // ⚑ near-copy-has-position
       if (position !== undefined && position < read.sequence) return;
       table.endRead(read, {

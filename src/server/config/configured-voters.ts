@@ -24,7 +24,7 @@ export type InitialVoters = {
 /**
  * Reads "id@host:port,…" or "id=storeId@host:port,…". @throws {UsageError} describing the problem
  */
-export function firstVotersOf(text: string | undefined, origin: string): InitialVoters {
+export function initialVotersOf(text: string | undefined, origin: string): InitialVoters {
   const voters: ConfiguredVoter[] = [];
   const founders: InitialVoter[] = [];
   for (const part of (text ?? "").split(",").flatMap((one) => one.trim() || [])) {

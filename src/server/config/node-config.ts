@@ -20,7 +20,7 @@ import {
   requireLoopback,
 } from "./address.js";
 import { readConfigObject } from "./config-file.js";
-import { type ConfiguredVoter, firstVotersOf, type InitialVoter } from "./configured-voters.js";
+import { type ConfiguredVoter, type InitialVoter, initialVotersOf } from "./configured-voters.js";
 import { type FlagSpecs, type Flags, helpFlag, UsageError, wholeNumberFlag } from "./flags.js";
 import { flagNameOf, nodeFields, parseNodeFile } from "./node-fields.js";
 import { withVariables } from "./variables.js";
@@ -59,7 +59,7 @@ export type NodeConfig = {
   readonly zone: string;
   /** Only for a new cluster. */
   readonly shards: number;
-  /** Nodes that the first placement of shards waits for. */
+  /** The number of nodes that the initial shard placement waits for. */
   readonly nodes: number;
   /** Absolute path; undefined means standard output. */
   readonly log: string | undefined;
@@ -71,7 +71,7 @@ export type NodeConfig = {
   readonly autoUpgrade: boolean;
   /** The shutdown timeout, including handovers and the checkpoint. */
   readonly stopMsMax: number;
-  /** How many requests clients and users may send. */
+  /** The rate limits of clients and users. */
   readonly rates: ClientRates;
   /** Whether restored items stay valid however long the whole cluster was stopped. */
   readonly trustsOutages: boolean;
@@ -108,12 +108,12 @@ const stopMsLimit = 3_600_000;
 type Field = { readonly text: string; readonly origin: string };
 type Given = ReadonlyMap<string, Field>;
 
-/** Reads flags and the file that they name. @throws {UsageError} naming the mistake */
+/** Reads flags and the file that they name. @throws {UsageError} describing the problem */
 export function readNodeConfig(flags: Flags, folder: string): NodeConfig {
   return checked(fieldsIn(flags, folder));
 }
 
-/** Returns the raw text of each given field. @throws {UsageError} naming the mistake */
+/** Returns the raw text of each given field. @throws {UsageError} describing the problem */
 export function readNodeFields(flags: Flags, folder: string): ReadonlyMap<string, string> {
   const fields = fieldsIn(flags, folder);
   checked(fields);
@@ -123,7 +123,8 @@ export function readNodeFields(flags: Flags, folder: string): ReadonlyMap<string
 function fieldsIn(flags: Flags, folder: string): Given {
   const path = flags.get("config");
   const file = path === undefined ? undefined : resolve(folder, path);
-  const fields = file === undefined ? new Map<string, Field>() : fieldsOf(filledIn(file), file);
+  const fields =
+    file === undefined ? new Map<string, Field>() : fieldsOf(expandVariables(file), file);
   for (const field of Object.keys(nodeFields)) {
     const name = flagNameOf(field);
     const text = flags.get(name);
@@ -135,14 +136,14 @@ function fieldsIn(flags: Flags, folder: string): Given {
   return fields;
 }
 
-/** The file's fields, with the values of the variables that they name. */
-function filledIn(path: string): Readonly<Record<string, unknown>> {
+/** The file's fields, with environment variables expanded. */
+function expandVariables(path: string): Readonly<Record<string, unknown>> {
   return withVariables(readConfigObject(path), path, process.env) as Record<string, unknown>;
 }
 
 /**
  * Checks the content of a configuration file, existing or new.
- * @throws {UsageError} naming the mistake
+ * @throws {UsageError} describing the problem
  */
 export function checkNodeFile(content: Readonly<Record<string, unknown>>, path: string): void {
   checked(fieldsOf(content, path));
@@ -186,7 +187,7 @@ function checked(given: Given): NodeConfig {
     return value === undefined ? fallback : wholeNumberFlag(origin(name), value, low, high);
   };
   const rate = (name: string) => (given.has(name) ? number(name, 1, 1, 1_000_000_000) : undefined);
-  const { voters, founders } = firstVotersOf(text("voters"), origin("voters"));
+  const { voters, founders } = initialVotersOf(text("voters"), origin("voters"));
   const nodes = number("nodes", Math.max(1, voters.length + founders.length), 1, limits.nodesMax);
   const join = text("join");
   if (join !== undefined && voters.length + founders.length > 0) {

@@ -75,7 +75,7 @@ function environment(data: string): string[] {
 }
 
 /** Reports that a node has ended, why, and how to restart it. */
-export function deathNotice(node: PlannedNode, reason: string, storeIsLost: boolean): string {
+export function exitNotice(node: PlannedNode, reason: string, storeIsLost: boolean): string {
   const ended = `${pc.yellow(`${node.id} has ended`)} (${reason}).`;
   if (!storeIsLost) return `${ended} Start it again with\n  ${restartCommand(node)}\n`;
   const directory = quoted(shownPath(node.directory));

@@ -3,7 +3,7 @@
 import type { ChannelCredentials } from "@grpc/grpc-js";
 import type { cache } from "../../gen/messages.js";
 import { adminServiceDefinition } from "../../gen/services.js";
-import { clientOf, queryNode, Unanswered } from "../node/query-node.js";
+import { clientOf, NoResponse, queryNode } from "../node/query-node.js";
 
 type Status = cache.v1.GetStatusResponse;
 
@@ -23,14 +23,14 @@ export type HealthOptions = {
 };
 
 /** Resolves once every shard serves and has all its replicas; undefined when aborted. */
-export async function untilWhole(options: HealthOptions): Promise<Status | undefined> {
+export async function awaitHealthy(options: HealthOptions): Promise<Status | undefined> {
   const clients = options.addresses.map((address) => clientOf(address, options.secured));
   try {
     for (let turn = 0; !options.signal.aborted; turn++) {
       const client = clients[turn % clients.length];
       if (client === undefined) return undefined;
       const status = await queryNode(client, adminServiceDefinition.getStatus, {}, requestMsMax);
-      if (!(status instanceof Unanswered) && isWhole(status, options)) return status;
+      if (!(status instanceof NoResponse) && isWhole(status, options)) return status;
       await pause(pauseMs);
     }
     return undefined;

@@ -27,7 +27,7 @@ export type ClusterSpec = {
   readonly memory: string | undefined;
   /** Like `shards`. */
   readonly leaseMs: number | undefined;
-  /** Whether nodes use TLS and demand credentials. Default: false. */
+  /** Whether nodes use TLS and require credentials. Default: false. */
   readonly secure?: boolean;
 };
 
@@ -46,7 +46,9 @@ type ConfigFile = Readonly<Record<string, unknown>>;
 
 /** HTTP ports are this much higher than gRPC ports. */
 const httpPortOffset = 100;
-/** Ports for Redis clients are this much higher; later nodes would meet the HTTP ports. */
+/**
+ * The offset of the Redis ports. Beyond a certain node count, they would overlap the HTTP ports.
+ */
 const redisPortOffset = 150;
 const redisProxyPortOffset = 50;
 const redisNodesMax = 50;
@@ -100,26 +102,26 @@ function configsOf(
   return planned.map((node, at) => {
     const region = options.regions?.[at];
     const location = region === undefined ? {} : { region };
-    const before = { ...decidedIn(made ?? {}), ...present[at], ...location };
+    const before = { ...fixedSettingsIn(made ?? {}), ...present[at], ...location };
     const config = configOf(options, node, voters, before);
-    return [node.config, made === undefined ? { ...config, ...decidedIn(options) } : config];
+    return [node.config, made === undefined ? { ...config, ...fixedSettingsIn(options) } : config];
   });
 }
 
 /** Settings that are fixed when a cluster is created. */
-const decided = [
+const fixed = [
   { flag: "--shards", field: "shards" },
   { flag: "--lease-ms", field: "leaseMs" },
 ] as const;
 
-function decidedIn(from: { readonly [field: string]: unknown }): ConfigFile {
-  const fields = decided.filter(({ field }) => from[field] !== undefined);
+function fixedSettingsIn(from: { readonly [field: string]: unknown }): ConfigFile {
+  const fields = fixed.filter(({ field }) => from[field] !== undefined);
   return Object.fromEntries(fields.map(({ field }) => [field, from[field]]));
 }
 
 function ignoredOptions(options: ClusterSpec, made: ConfigFile): string[] {
   const lines: string[] = [];
-  for (const { flag, field } of decided) {
+  for (const { flag, field } of fixed) {
     const [wanted, present] = [options[field], made[field]];
     if (wanted === undefined || present === undefined || wanted === present) continue;
     lines.push(
@@ -163,7 +165,7 @@ export function withoutRedis(
   });
 }
 
-/** The first voters: as many as the nodes need, from different regions as far as possible. */
+/** The initial voters: as many as the node count calls for, spread over the regions. */
 function newVoters(options: ClusterSpec, stores: ReadonlyMap<string, StoreId>): Voter[] {
   const seen = new Map<string, number>();
   const ranked = [...stores].map(([id, storeId], at) => {

@@ -17,7 +17,7 @@ import { selfLink } from "../../model/settings.js";
 import { defaultMemory } from "../../platform/default-memory.js";
 import { onEndSignal } from "../../platform/end-signals.js";
 import { type Flags, UsageError } from "../config/flags.js";
-import { clientOf, queryNode, Unanswered } from "../node/query-node.js";
+import { clientOf, NoResponse, queryNode } from "../node/query-node.js";
 import { type ClusterSpec, planCluster } from "./cluster-plan.js";
 import { credentialsFolder, isSecured } from "./credential-paths.js";
 import { administrator } from "./local-credentials.js";
@@ -121,11 +121,11 @@ async function link(region: Region, all: readonly Region[], children: ChildProce
   const [file, log] = [join(data, "link.yaml"), join(data, "link.log")];
   await retry(`configure ${region.name}`, async () => {
     const cluster = await queryNode(client, getCluster, {}, 1000);
-    if (cluster instanceof Unanswered) return cluster.why;
+    if (cluster instanceof NoResponse) return cluster.why;
     if (cluster.links.length > 0) return undefined;
     const request = { name: defaultNamespaceName, config: { link: "deletes", ttl_max: "1h" } };
     const changed = await queryNode(client, setNamespace, request, 5000);
-    return changed instanceof Unanswered ? changed.why : undefined;
+    return changed instanceof NoResponse ? changed.why : undefined;
   });
   const targets = all.filter((one) => one !== region).map((one) => [one.name, accessTo(one)]);
   const config = {
@@ -145,7 +145,7 @@ async function link(region: Region, all: readonly Region[], children: ChildProce
   closeSync(output);
   await retry(`link ${region.name}`, async () => {
     const status = await queryNode(client, invalidationServiceDefinition.listLinks, {}, 2000);
-    const links = status instanceof Unanswered ? [] : status.links;
+    const links = status instanceof NoResponse ? [] : status.links;
     const ready = links.filter(({ connected, pending }) => connected && pending === 0);
     return ready.length >= targets.length ? undefined : `see ${log}`;
   });

@@ -10,7 +10,7 @@ import { adminServiceDefinition as admin } from "../../gen/services.js";
 import { adminName, tokenIdOf, tokenText } from "../../model/user.js";
 import { credentialsFor } from "../../platform/peer/peer-credentials.js";
 import { TlsMaterial } from "../../platform/tls-material.js";
-import { clientOf, queryNode, Unanswered } from "../node/query-node.js";
+import { clientOf, NoResponse, queryNode } from "../node/query-node.js";
 import type { PlannedNode } from "./cluster-plan.js";
 import { credentialsFolder, isSecured } from "./credential-paths.js";
 
@@ -77,7 +77,7 @@ export async function ensureToken(data: string, addresses: readonly string[]): P
       const client = clients[turn % clients.length];
       if (client === undefined) break;
       const listed = await queryNode(client, admin.listUsers, {}, requestMsMax);
-      if (!(listed instanceof Unanswered)) {
+      if (!(listed instanceof NoResponse)) {
         const present = existsSync(path) ? tokenIdOf(readFileSync(path, "utf8").trim()) : undefined;
         const tokens = listed.users.find(({ name }) => name === adminName)?.tokens ?? [];
         if (tokens.some((one) => one.id === present)) return;
@@ -87,7 +87,7 @@ export async function ensureToken(data: string, addresses: readonly string[]): P
           { ...request, basisIndex: 0 },
           requestMsMax,
         );
-        if (!(added instanceof Unanswered)) {
+        if (!(added instanceof NoResponse)) {
           writeSecret(path, `${token}\n`);
           return;
         }

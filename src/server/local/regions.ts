@@ -3,7 +3,7 @@
 import type { ChannelCredentials } from "@grpc/grpc-js";
 import { adminServiceDefinition } from "../../gen/services.js";
 import { UsageError } from "../config/flags.js";
-import { clientOf, queryNode, Unanswered } from "../node/query-node.js";
+import { clientOf, NoResponse, queryNode } from "../node/query-node.js";
 
 /** Reads "eu:2,us:2,ap:1": the region of each node in turn. @throws {UsageError} */
 export function regionsOf(text: string): readonly string[] {
@@ -27,7 +27,7 @@ const pauseMs = 250;
  * node keeps the other replica in the next region. Returns why that was not possible; undefined if
  * it is done.
  */
-export async function settleAtHome(options: {
+export async function setHomeRegion(options: {
   readonly address: string;
   readonly regions: readonly string[];
   readonly secured: ChannelCredentials | undefined;
@@ -44,10 +44,10 @@ export async function settleAtHome(options: {
     for (let waitedMs = 0; waitedMs < timeoutMs && !signal.aborted; waitedMs += pauseMs) {
       const { getCluster, setCluster } = adminServiceDefinition;
       const present = await queryNode(client, getCluster, {}, 1000);
-      if (!(present instanceof Unanswered) && present.regions?.home) return undefined;
+      if (!(present instanceof NoResponse) && present.regions?.home) return undefined;
       const request = { settings, requestId: `home-${process.pid}-${waitedMs}` };
       const changed = await queryNode(client, setCluster, request, 5000);
-      if (!(changed instanceof Unanswered)) return undefined;
+      if (!(changed instanceof NoResponse)) return undefined;
       reason = changed.why;
       // A new cluster accepts the change a few seconds after it starts.
       await new Promise((resolve) => setTimeout(resolve, pauseMs));

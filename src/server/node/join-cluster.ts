@@ -18,7 +18,7 @@ import type { ConfiguredVoter } from "../config/configured-voters.js";
 import { UsageError } from "../config/flags.js";
 import type { NodeConfig } from "../config/node-config.js";
 import { openMaterial } from "../config/node-security.js";
-import { clientOf, queryNode, Unanswered } from "./query-node.js";
+import { clientOf, NoResponse, queryNode } from "./query-node.js";
 import { StartupServer } from "./startup-server.js";
 
 /** Milliseconds for one response. A status waits up to a second for nodes that do not report. */
@@ -140,8 +140,8 @@ async function clusterAt(
   const status = await queryNode(client, admin.getStatus, {}, requestMsMax);
   const raft = await queryNode(client, admin.raftStatus, {}, requestMsMax);
   client.close();
-  if (status instanceof Unanswered) return { kind: "silent", what: `${address}: ${status.why}` };
-  if (raft instanceof Unanswered) return { kind: "silent", what: `${address}: ${raft.why}` };
+  if (status instanceof NoResponse) return { kind: "silent", what: `${address}: ${status.why}` };
+  if (raft instanceof NoResponse) return { kind: "silent", what: `${address}: ${raft.why}` };
   const taken = status.nodes.find((node) => node.id === newcomer && (node.pid ?? 0) > 0);
   if (taken !== undefined) {
     throw new UsageError(`node ID ${newcomer} is in use at ${taken.address}; choose another --id`);

@@ -5,7 +5,7 @@ import { tlsChannelOptions } from "../../platform/peer/peer-credentials.js";
 import { dialFailure, directChannelOptions, targetOf } from "../../wire/dialing.js";
 
 /** A unary method, as the generated service tables describe it. */
-export type AskedMethod<Request, Reply> = {
+export type UnaryMethod<Request, Reply> = {
   readonly path: string;
   readonly requestSerialize: (message: Request) => Buffer;
   readonly responseDeserialize: (bytes: Buffer) => Reply;
@@ -20,7 +20,7 @@ export function clientOf(
 }
 
 /** A short reason for a missing response. */
-export class Unanswered {
+export class NoResponse {
   readonly why: string;
 
   constructor(why: string) {
@@ -30,10 +30,10 @@ export class Unanswered {
 
 export function queryNode<Request, Reply>(
   client: Client,
-  method: AskedMethod<Request, Reply>,
+  method: UnaryMethod<Request, Reply>,
   request: Request,
   timeoutMs: number,
-): Promise<Reply | Unanswered> {
+): Promise<Reply | NoResponse> {
   return new Promise((resolve) => {
     client.makeUnaryRequest(
       method.path,
@@ -43,7 +43,7 @@ export function queryNode<Request, Reply>(
       { deadline: Date.now() + timeoutMs },
       (error, response) => {
         if (error === null && response !== undefined) resolve(response);
-        else resolve(new Unanswered(dialFailure(error?.details || error?.message || "nothing")));
+        else resolve(new NoResponse(dialFailure(error?.details || error?.message || "nothing")));
       },
     );
   });

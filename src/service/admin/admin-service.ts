@@ -65,7 +65,7 @@ type PlannedSet =
   | { readonly kind: "answered"; readonly changed: Changed }
   | { readonly kind: "refused"; readonly error: CacheError };
 
-/** The cluster's state, as far as one node can find out. */
+/** The cluster's status as collected by one node. */
 export type StatusReport = {
   readonly state: ControlState;
   readonly leader: NodeId | undefined;
@@ -159,19 +159,19 @@ export class AdminService {
       decode: (isFull ? fullNodeReport : nodeReport).decode,
     } as const;
     let asOf: StateAge | undefined;
-    let isHeard = false;
+    let hasResponded = false;
     const end = (): void => {
-      if (isHeard && asOf !== undefined) respond(this.#statusOf(reports, asOf));
+      if (hasResponded && asOf !== undefined) respond(this.#statusOf(reports, asOf));
     };
     queryNodes(this.#node.calls, others, request, {
       take: (from, report) => reports.set(from, report),
       done: () => {
-        isHeard = true;
+        hasResponded = true;
         end();
       },
     });
-    this.#reader.read(deadline, (_state, currency) => {
-      asOf = currency;
+    this.#reader.read(deadline, (_state, stateAge) => {
+      asOf = stateAge;
       end();
     });
   }
@@ -208,7 +208,7 @@ export class AdminService {
       }
       const { result } = submitted;
       if (!result.ok) {
-        respond(refusedChange(result.code, explained(result, command, this.#node.state)));
+        respond(refusedChange(result.code, withHint(result, command, this.#node.state)));
         return;
       }
       this.#reader.whenApplied(result.index, options.deadline, () => respond({ ok: true, result }));
@@ -247,8 +247,8 @@ export class AdminService {
     options: ChangeTerms,
     respond: (changed: Changed) => void,
   ): void {
-    // A leader that has applied its whole log need not ask the others first: whatever it lacks
-    // would be in the log before this change, which then finds another version.
+    // A leader that has applied its whole log needs no read barrier: any entry that it lacks would
+    // precede this change in the log, and make its version check fail.
     if (this.#node.isUpToDate) {
       const planned = this.#planOf(request, options.requestId, this.#node.state);
       if (planned.kind === "change") {
@@ -330,7 +330,7 @@ export class AdminService {
     return { ok: false, error: needsVersion(tooNew.what, { needed: tooNew.needed, present }) };
   }
 
-  /** Hands a shard over to another in-sync replica and waits for the end. */
+  /** Hands a shard over to another in-sync replica and waits for completion. */
   failoverShard(
     request: {
       readonly shard: number;
@@ -446,14 +446,14 @@ export function rememberedOf(state: ControlState, requestId: string): Changed | 
 }
 
 /** Makes the rejection actionable: for a budget that does not fit, adds the largest that would. */
-function explained(
+function withHint(
   { code, message }: Extract<CommandResult, { ok: false }>,
   command: Command,
   state: ControlState,
 ): string {
   const isBudget = command.kind === "create-namespace" || command.kind === "set-namespace";
   if (code !== "BUDGET_EXCEEDED") return message;
-  // The message is part of the state that all releases must compute alike.
+  // The message is part of the replicated state, so all releases must compute it identically.
   const sizes = /(need|have) (\d+)(?: bytes)?/g;
   if (!isBudget || message.startsWith("one_slot"))
     return message.replace(sizes, (_, verb, bytes) => `${verb} ${mibText(+bytes)}`);
@@ -475,7 +475,7 @@ export function dryRunResult(
   const logged = { requestId: undefined, basisIndex, at: 0, command };
   const { state, result } = applyCommand(before, basisIndex + 1, logged);
   if (result.ok) return { state, result };
-  return new CacheError(result.code, explained(result, command, before));
+  return new CacheError(result.code, withHint(result, command, before));
 }
 
 function mibText(bytes: number): string {

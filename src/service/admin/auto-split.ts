@@ -19,7 +19,7 @@ export type AutoSplitOptions = MergePolicyOptions & {
   readonly node: NodeDriver;
   readonly admin: Pick<AdminService, "change">;
   readonly resharding: Pick<Resharding, "reports" | "splitShard" | "mergeShards">;
-  readonly hotKeys: Pick<HotKeyReports, "ask">;
+  readonly hotKeys: Pick<HotKeyReports, "query">;
   readonly everyMs?: number;
 };
 
@@ -63,7 +63,7 @@ export class AutoSplit {
       this.#hotHalf = undefined;
       return;
     }
-    hotKeys.ask(deadline, (response) => {
+    hotKeys.query(deadline, (response) => {
       const work = response instanceof CacheError ? { busy: new Map(), keys: [] } : response;
       resharding.reports(deadline, (state, shards) => {
         if (node.leader === node.self) this.#evaluate(state, { at, shards, work });

@@ -30,7 +30,7 @@ export type ClusterWatchParts = {
   readonly node: NodeDriver;
   readonly admin: Pick<AdminService, "status">;
   readonly resharding: Pick<Resharding, "reports">;
-  readonly hotKeys: Pick<HotKeyReports, "ask">;
+  readonly hotKeys: Pick<HotKeyReports, "query">;
   readonly history: TrafficHistory;
 };
 
@@ -87,7 +87,7 @@ export class ClusterWatch {
     if (now < this.#trafficAt) return;
     this.#trafficAt = after(now, trafficMs);
     this.#requestTraffic(now);
-    this.#parts.hotKeys.ask(after(now, responseMs), (response) => {
+    this.#parts.hotKeys.query(after(now, responseMs), (response) => {
       this.#update({ hotKeys: response instanceof CacheError ? [] : response.keys });
     });
   }

@@ -72,12 +72,12 @@ export class HotKeyReports {
     this.#admin = options.admin;
     this.#node.calls.serve("hot-keys", ({ reply }) => {
       const busyPermille = Math.round(1000 * this.#node.hotKeys.busy);
-      reply(hotKeysResponse.encode({ busyPermille, keys: this.#own() }));
+      reply(hotKeysResponse.encode({ busyPermille, keys: this.#localReport() }));
     });
   }
 
   /** Queries all nodes and responds within about a second. */
-  ask(deadline: Instant, respond: (response: HotKeysOfAll | CacheError) => void): void {
+  query(deadline: Instant, respond: (response: HotKeysOfAll | CacheError) => void): void {
     this.#admin.read(deadline, (state, asOf) => {
       const { self, calls, options } = this.#node;
       const others = [...state.nodes.values()]
@@ -89,7 +89,7 @@ export class HotKeyReports {
         respond(refusalAsOf(error, asOf));
         return;
       }
-      const keys = [...this.#own()];
+      const keys = [...this.#localReport()];
       const busy = new Map([[self, this.#node.hotKeys.busy]]);
       const request = {
         method: "hot-keys",
@@ -110,7 +110,7 @@ export class HotKeyReports {
     });
   }
 
-  #own(): readonly HotKeyReport[] {
+  #localReport(): readonly HotKeyReport[] {
     const { self, hotKeys, options } = this.#node;
     const now = options.ports.clock.now();
     const map = this.#node.map();

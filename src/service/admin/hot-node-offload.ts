@@ -27,7 +27,7 @@ export type HotNodeOffloadOptions = {
   readonly node: NodeDriver;
   readonly admin: Pick<AdminService, "failoverShard">;
   readonly resharding: Pick<Resharding, "reports">;
-  readonly hotKeys: Pick<HotKeyReports, "ask">;
+  readonly hotKeys: Pick<HotKeyReports, "query">;
 };
 
 const everyMs = 2000;
@@ -99,7 +99,7 @@ export class HotNodeOffload {
       this.#offloaded.clear();
       return;
     }
-    hotKeys.ask(after(now, everyMs), (response) => {
+    hotKeys.query(after(now, everyMs), (response) => {
       if (node.leader !== node.self || response instanceof CacheError) return;
       const isIdle = [...response.busy.values()].every((busy) => busy < idleBelow);
       if (isIdle && response.keys.length + this.#offloaded.size === 0)

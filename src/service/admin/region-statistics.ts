@@ -55,7 +55,7 @@ export class RegionStatistics {
   }
 
   /** Queries all nodes. The result is empty in a single-region cluster. */
-  ask(deadline: Instant, respond: (rows: readonly RegionRow[]) => void): void {
+  query(deadline: Instant, respond: (rows: readonly RegionRow[]) => void): void {
     const { self, calls, options, state } = this.#node;
     const members = [...state.nodes.values()].filter((node) => node.state !== "GONE");
     const regions = new Map<NodeId, string>(members.map(({ id, region }) => [id, region]));

@@ -68,7 +68,7 @@ export class Resharding {
     });
   }
 
-  /** Moves a replica to another node; `from` empty = the primary's. */
+  /** Moves a replica to another node; `from` empty means the primary's. */
   moveShard(request: MoveRequest, options: ChangeTerms, respond: Respond): void {
     this.#make(options, respond, (state) => moveCommand(state, request));
   }
@@ -132,7 +132,7 @@ export class Resharding {
         if (refusal !== undefined) throw refusal;
         return { kind: "begin-drain", node, reason: request.reason };
       });
-    this.#drains.ask(this.#node.state, request.node as NodeId, begin);
+    this.#drains.query(this.#node.state, request.node as NodeId, begin);
   }
 
   /** Balances the load. With `onto`, only this node is given shards. */
@@ -186,7 +186,7 @@ export class Resharding {
 
   /**
    * The control state, and the primaries' reports of their shards.
-   * @param shardsIn the only shards that matter, so that other nodes are left alone; default: all
+   * @param shardsIn the only shards that matter, so that other nodes are not queried; default: all
    */
   reports(
     deadline: Instant,

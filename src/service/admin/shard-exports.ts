@@ -58,7 +58,7 @@ const sessionsMax = 16;
 const idleMs = 30_000;
 /** For all sessions together. The largest record must fit. */
 const bufferedBytesMax = limits.longStepBytesMax + limits.messageBytesMax;
-/** Together they keep a request at a few milliseconds. */
+/** These limits keep each request to a few milliseconds. */
 const chunksPerPart = 8;
 const partBytes = 1024 * 1024;
 
@@ -91,7 +91,7 @@ export class ShardExports {
       wall: clock.wall(),
     };
     if (session.end === undefined) frames.push(...scan(session, position));
-    // Otherwise the export could have writes that a failover takes back.
+    // Otherwise the export could contain writes that a failover rolls back.
     const done = session.end !== undefined && replica.acked() >= position.last;
     if (done) this.#close(session);
     const progress = session.cursor / walkEnd;

@@ -74,7 +74,7 @@ export class SplitPolicy {
     const needs = [
       ...this.#aboveMean(sample),
       ...this.#hot(sample),
-      ...this.#few(sample),
+      ...this.#tooFewShards(sample),
       ...this.#large(sample),
     ]
       .filter((need) => this.#canHelp(need, sample))
@@ -118,7 +118,7 @@ export class SplitPolicy {
     return (["bytes", "requestsPerSecond"] as const).flatMap((measure) => {
       const what = measure === "bytes" ? "bytes" : "requests";
       const reason = `it has at least ${times} times the mean ${what}`;
-      return beyond(loads, { measure, limit: times * meanOf(loads, measure), reason });
+      return overLimit(loads, { measure, limit: times * meanOf(loads, measure), reason });
     });
   }
 
@@ -128,15 +128,15 @@ export class SplitPolicy {
     const limit = hotFactor * meanOf(sample.loads, measure);
     const reason = `it has at least ${hotFactor} times the mean requests, on a busy node`;
     const overloaded = sample.loads.filter(({ isOverloaded }) => isOverloaded);
-    return beyond(overloaded, { measure, limit, reason });
+    return overLimit(overloaded, { measure, limit, reason });
   }
 
-  #few({ isAutomatic, loads, memories }: LoadSample): readonly Need[] {
+  #tooFewShards({ isAutomatic, loads, memories }: LoadSample): readonly Need[] {
     if (!isAutomatic || loads.length >= shardsPerNodeMin * memories.length) return [];
     const measure = "requestsPerSecond";
     const reason = `its node is busy, and there are fewer than ${shardsPerNodeMin} shards per node`;
     const overloaded = loads.filter(({ isOverloaded }) => isOverloaded);
-    return beyond(overloaded, { measure, limit: meanOf(loads, measure), reason });
+    return overLimit(overloaded, { measure, limit: meanOf(loads, measure), reason });
   }
 
   #large(sample: LoadSample): readonly Need[] {
@@ -149,7 +149,7 @@ export class SplitPolicy {
     const median = densities[densities.length >> 1] ?? 0;
     const spread = loads.filter((one) => median * widthOf(one) >= limit / 2);
     const reason = "it fills more than an eighth of a node";
-    return beyond(spread, { measure: "bytes", limit, reason });
+    return overLimit(spread, { measure: "bytes", limit, reason });
   }
 }
 
@@ -168,7 +168,7 @@ function hasRoom({ isAutomatic, loads, memories }: LoadSample): boolean {
   return isAutomatic && loads.length < max;
 }
 
-function beyond(
+function overLimit(
   loads: readonly LoadedShard[],
   { limit, ...why }: Omit<SplitChoice, "shard"> & { readonly limit: number },
 ): readonly Need[] {

@@ -90,7 +90,7 @@ export class IncomingLinks {
     const scope = writable === undefined ? ["*"] : namespaces;
     const plan = state.clusterVersion < linkStateSince ? "ignore" : this.#plan(beat, scope);
     if (plan === "ignore") respond({ clocks: {}, missed: [] });
-    else if (plan === "known") this.#spread(beat, namespaces, deadline, respond);
+    else if (plan === "known") this.#broadcast(beat, namespaces, deadline, respond);
     else if (plan instanceof CacheError) respond(plan);
     else if (plan.isGap && !beat.flushed && namespaces.length > 0) {
       respond({ clocks: {}, missed: namespaces });
@@ -101,7 +101,7 @@ export class IncomingLinks {
         replaces: plan.replaces,
       } as const;
       this.#admin.change(command, { requestId: "", basisIndex: 0, deadline, by }, (changed) => {
-        if (changed.ok) this.#spread(beat, namespaces, deadline, respond);
+        if (changed.ok) this.#broadcast(beat, namespaces, deadline, respond);
         else respond(changed.error);
       });
     }
@@ -190,7 +190,7 @@ export class IncomingLinks {
     return { link, isGap, replaces: ended.map((one) => one.clusterId) };
   }
 
-  #spread(
+  #broadcast(
     { clusterId, clocks, caughtUpAfterMs, rejected }: Heartbeat,
     writable: readonly string[],
     deadline: Instant,

@@ -29,14 +29,14 @@ export class DrainCheck {
 
   constructor(node: NodeDriver) {
     this.#node = node;
-    node.calls.serve("shard-usage", ({ reply }) => reply(usages.encode(this.#own())));
+    node.calls.serve("shard-usage", ({ reply }) => reply(usages.encode(this.#localReport())));
   }
 
   /**
    * Responds within about a second, with undefined if the drain fits according to the nodes'
    * reports.
    */
-  ask(
+  query(
     state: ControlState,
     leaving: NodeId,
     respond: (refusal: CacheError | undefined) => void,
@@ -49,7 +49,7 @@ export class DrainCheck {
       return;
     }
     const { self, calls, options } = this.#node;
-    const all = this.#own();
+    const all = this.#localReport();
     const others = new Set(state.shards.flatMap(({ primary }) => primary?.node ?? []));
     others.delete(self);
     const deadline = after(options.ports.clock.now(), responseMs);
@@ -65,9 +65,11 @@ export class DrainCheck {
     );
   }
 
-  #own(): ShardUsage[] {
-    const led = [...this.#node.copies()].filter(({ replica }) => replica.role() === "primary");
-    return led.map(({ store }) => store.usage());
+  #localReport(): ShardUsage[] {
+    const primaries = [...this.#node.copies()].filter(
+      ({ replica }) => replica.role() === "primary",
+    );
+    return primaries.map(({ store }) => store.usage());
   }
 }
 

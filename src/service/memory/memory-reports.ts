@@ -82,7 +82,7 @@ export class MemoryReports {
   }
 
   /** Totals and curves are current. Contents may be up to a few minutes old. */
-  ask(
+  query(
     request: MemoryRequest,
     deadline: Instant,
     respond: (response: MemoryResponse | CacheError) => void,

@@ -31,7 +31,7 @@ const requestShape = struct({
 export type SurveyRequest = ValueOf<typeof requestShape>;
 export const surveyRequest = message(requestShape);
 
-/** A sample travels in small parts, so that it is never encoded or decoded all at once. */
+/** A sample is sent in small parts, so that it is never encoded or decoded all at once. */
 export const samplePart = message(
   struct({ namespace: counter<NamespaceId>(), items: list(sampledItem) }),
 );
@@ -47,7 +47,7 @@ const survey = struct({
       curve: optional(curveCounts),
     }),
   ),
-  /** Parts of the sample. Undefined means that the node was asked too often. */
+  /** Parts of the sample. Undefined means that the node rate-limited the request. */
   sample: optional(list(bytes)),
 });
 export type Survey = ValueOf<typeof survey>;
@@ -111,14 +111,14 @@ export class NodeSurvey {
     return { usedBytes: engine.bytesUsed(), heldBytes: engine.bytesHeld(), namespaces, sample };
   }
 
-  #led(): ShardDriver[] {
+  #primaries(): ShardDriver[] {
     return [...this.#node.copies()].filter(({ replica }) => replica.role() === "primary");
   }
 
   /** Returns the totals of non-empty namespaces. */
   #totals(): Map<NamespaceId, Totals> {
     const totals = new Map<NamespaceId, Totals>();
-    for (const { store } of this.#led()) {
+    for (const { store } of this.#primaries()) {
       for (const { namespace, items, bytes } of store.stats()) {
         if (items === 0) continue;
         const sum = totals.get(namespace) ?? { items: 0, bytes: 0 };
@@ -128,7 +128,10 @@ export class NodeSurvey {
     return totals;
   }
 
-  /** The part of their items to sample. Half of the sample is divided evenly, half by memory. */
+  /**
+   * The fraction of each namespace's items to sample. Half of the sample is divided evenly, half by
+   * memory.
+   */
   #samplingRates({ namespace, sampleSize }: SurveyRequest): Map<NamespaceId, number> {
     const wanted = this.#node.state.namespaces.get(namespace)?.id;
     const largest = [...this.#totals()]
@@ -147,11 +150,11 @@ export class NodeSurvey {
     const { state, options } = this.#node;
     const rates = this.#samplingRates(request);
     const slots = new OneSlots(() => state.namespaces);
-    const led = this.#led();
-    const looksMax = (request.sampleSize * visitsPerItem) / led.length;
+    const primaries = this.#primaries();
+    const visitsMax = (request.sampleSize * visitsPerItem) / primaries.length;
     const parts: Uint8Array[] = [];
     let partBytes = 0;
-    for (const { store, replica } of led) {
+    for (const { store, replica } of primaries) {
       if (replica.role() !== "primary") continue;
       const quotas = new Map<NamespaceId, SampleQuota>();
       for (const { namespace, items } of store.stats()) {
@@ -160,7 +163,7 @@ export class NodeSurvey {
         quotas.set(namespace, { small, large: small, largest: limits.largestItemsMax });
       }
       const now = replica.shardTime(options.ports.clock.now());
-      for (const [namespace, sample] of yield* store.sample({ quotas, looksMax, now })) {
+      for (const [namespace, sample] of yield* store.sample({ quotas, looksMax: visitsMax, now })) {
         const name = store.configOf(namespace)?.name ?? "";
         for (let at = 0; at < sample.length && partBytes < sampleBytesMax; at += itemsPerPart) {
           const items = sample.slice(at, at + itemsPerPart).map((item) => {

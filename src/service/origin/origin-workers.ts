@@ -145,7 +145,7 @@ export class OriginWorkers<View extends WorkerView = WorkerView> {
         for (const requested of worker.tasks.values()) {
           // Another worker can repeat anything but a write.
           if (!mayHaveWritten(requested.task)) this.#assign(requested);
-          else requested.done(unknown("the origin worker disconnected during the write"));
+          else requested.done(indeterminate("the origin worker disconnected during the write"));
         }
       },
     };
@@ -236,7 +236,7 @@ export class OriginWorkers<View extends WorkerView = WorkerView> {
         if (deadline > now) continue;
         tasks.delete(id);
         const text = "timed out waiting for the origin";
-        if (mayHaveWritten(task)) done(unknown(text));
+        if (mayHaveWritten(task)) done(indeterminate(text));
         else done({ kind: "failed", error: new CacheError("ORIGIN_FAILED", text) });
       }
     }
@@ -264,6 +264,6 @@ function refused(error: CacheError): TaskEnd {
   return { kind: "failed", error, isUnused: true };
 }
 
-function unknown(message: string): TaskEnd {
+function indeterminate(message: string): TaskEnd {
   return { kind: "failed", error: new CacheError("INDETERMINATE", message) };
 }

@@ -45,7 +45,7 @@ export class ReadThrough {
       if (reply.status === "MISS") {
         this.#load(request, options, { reply, lease: lease?.stamp }, respond);
       } else if (reply.status === "LOADING") {
-        respond({ ok: false, error: reply.originBusy ? busy() : late() });
+        respond({ ok: false, error: reply.originBusy ? busy() : timeoutError() });
       } else {
         const isNegative = reply.status === "NEGATIVE";
         respond({ ok: true, reply: isNegative ? { ...reply, status: "MISS" } : reply });
@@ -109,7 +109,7 @@ function busy(): CacheError {
   return new CacheError("ORIGIN_BUSY", text);
 }
 
-function late(): CacheError {
+function timeoutError(): CacheError {
   const text = "timed out waiting for another caller to load the item";
   return new CacheError("DEADLINE_EXCEEDED", text);
 }

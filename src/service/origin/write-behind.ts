@@ -62,7 +62,7 @@ export class WriteBehind {
         return;
       }
       if (clock.now() >= options.deadline - responseMs) {
-        respond({ ok: false, error: unread(request.namespace) });
+        respond({ ok: false, error: noLoaderError(request.namespace) });
         return;
       }
       const retry = { request, options: { ...options, epoch: 0 }, respond };
@@ -70,7 +70,7 @@ export class WriteBehind {
         if (!read.ok) respond(read);
         else if (isFirst) this.#attempt(retry, false);
         else if (this.#waiting.length < limits.originTasksMax) this.#waiting.push(retry);
-        else respond({ ok: false, error: unread(request.namespace) });
+        else respond({ ok: false, error: noLoaderError(request.namespace) });
       });
     });
   }
@@ -108,7 +108,7 @@ function refusal(why: string): CacheError {
   return new CacheError("INVALID_ARGUMENT", `write_policy is write_behind: ${why}`);
 }
 
-function unread(namespace: string): CacheError {
+function noLoaderError(namespace: string): CacheError {
   const text = "the write needs the current value, and no worker has loaded it from the origin";
   return new CacheError("ORIGIN_BUSY", `${text} yet (namespace ${namespace})`);
 }

@@ -67,7 +67,7 @@ export class WriteThrough {
     const insync = { ...mark, writeConcern: "insync" } as const;
     this.#parts.cache.execute(insync, { ...options, epoch: 0 }, (marked) => {
       if (!marked.ok) respond({ ok: false, error: notWrittenError(marked.error) });
-      // A response from before the item was killed is that of an earlier attempt ⚑.
+      // A response that predates the invalidation belongs to an earlier attempt ⚑.
       // ⚑ write-once
       else if (marked.reply.fence.sequence < invalidated.fence.sequence) {
         const text = "an earlier attempt of this write may have reached the origin";
@@ -110,7 +110,7 @@ export class WriteThrough {
     const fill = { ...fillRequest(request, lease, loaded, fields), isWrite: true };
     this.#execute(fill, (filled) => {
       const reply = filled.ok && filled.reply.kind === "fill" ? filled.reply : undefined;
-      // The lease has ended, so another caller may have loaded and stored the row from before ⚑.
+      // The lease has ended, so another caller may have loaded and stored the old row ⚑.
       // ⚑ refused-fill-kills
       if (reply === undefined || reply.status === "SUPERSEDED") {
         this.#invalidateAgain(write);

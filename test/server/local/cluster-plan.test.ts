@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { openLogStore } from "../../../src/platform/level-log-store.js";
-import { banner, deathNotice } from "../../../src/server/local/banner.js";
+import { banner, exitNotice } from "../../../src/server/local/banner.js";
 import {
   type ClusterSpec,
   planCluster,
@@ -93,10 +93,8 @@ it("a node that died is started again; one whose store is damaged gets an empty 
   const [node] = planCluster(request());
   if (node === undefined) throw new Error("no node was planned");
   const start = `npx holdfast --config ${node.config}`;
-  expect(deathNotice(node, "killed by SIGKILL", false)).toContain(
-    `Start it again with\n  ${start}`,
-  );
-  const damaged = deathNotice(node, "MANIFEST is damaged", true);
+  expect(exitNotice(node, "killed by SIGKILL", false)).toContain(`Start it again with\n  ${start}`);
+  const damaged = exitNotice(node, "MANIFEST is damaged", true);
   expect(damaged).toContain(`mv ${node.directory} "$old" && mkdir`);
   expect(damaged).toContain("rejoin with an empty one as a learner");
   expect(damaged).not.toContain("Start it again");

@@ -15,7 +15,7 @@ export function hotKeysHandlers(
     listHotKeys: unary<cache.v1.ListHotKeysRequest, cache.v1.ListHotKeysResponse.$Properties>(
       context,
       (_request, deadline, reply) => {
-        hotKeys.ask(deadline, (response) => {
+        hotKeys.query(deadline, (response) => {
           if (response instanceof CacheError) reply.fail(response);
           else {
             const { keys, silent, asOf } = response;

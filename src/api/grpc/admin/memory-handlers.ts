@@ -23,7 +23,7 @@ export function memoryHandlers(
 ): UntypedServiceImplementation {
   return {
     getMemory: unary<cache.v1.GetMemoryRequest, Response>(context, (request, deadline, reply) => {
-      memory.ask({ namespace: request.name, prefix: request.prefix }, deadline, (response) => {
+      memory.query({ namespace: request.name, prefix: request.prefix }, deadline, (response) => {
         if (response instanceof CacheError) reply.fail(response);
         // The message has the same fields as the report, but they are mutable.
         else

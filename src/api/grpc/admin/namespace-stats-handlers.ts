@@ -29,7 +29,7 @@ export function namespaceStatsHandlers(
           else {
             const { rows, silent, asOf } = response;
             const stats = rows.map(statsMessage);
-            regions.ask(deadline, (byRegion) => {
+            regions.query(deadline, (byRegion) => {
               const response = {
                 stats,
                 silentNodes: [...silent],

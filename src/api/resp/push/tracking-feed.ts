@@ -68,7 +68,7 @@ export class TrackingFeed {
           const { events } = update;
           if (events.length > 0) this.#consumer.changed({ shard: shard.id, hasSlot, events });
         },
-        forgetAll: () => positions.forgetAll(),
+        clear: () => positions.clear(),
       },
       router: {
         get map() {

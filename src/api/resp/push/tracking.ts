@@ -176,7 +176,7 @@ export class Tracking {
       // earlier.
       for (const name of keeps) {
         const reading = this.#readers.get(name)?.get(tracker);
-        if (reading?.version === undefined) this.#leave(tracker, name);
+        if (reading?.version === undefined) this.#removeReader(tracker, name);
       }
       ended?.(response?.isChanged === true ? response.record : undefined);
     };
@@ -197,7 +197,7 @@ export class Tracking {
       for (const key of keys) {
         const name = trackedName(namespace, textOf(key));
         if (this.#readers.get(name)?.get(tracker)?.version === undefined) continue;
-        this.#leave(tracker, name);
+        this.#removeReader(tracker, name);
         if (tracker.mode !== "bcast") tracker.forget([key]);
       }
     }
@@ -217,7 +217,7 @@ export class Tracking {
     // Later changes of this key would be missed, or one has already arrived.
     const slot = this.#slots.slotsOf(itemNameOf(name).namespace)(seen.key);
     if (record === undefined || !isKnown || !this.#feed.covers(slot)) {
-      this.#leave(tracker, name);
+      this.#removeReader(tracker, name);
       tracker.forget([seen.key]);
     } else if (reading !== undefined && tracker.mode === "bcast") reading.version = version;
     // The client may still cache another field from an earlier read.
@@ -234,7 +234,7 @@ export class Tracking {
     this.#expiring.set(reading.due, due.add(name));
   }
 
-  #leave(tracker: Tracker, name: string): void {
+  #removeReader(tracker: Tracker, name: string): void {
     const readers = this.#readers.get(name);
     readers?.delete(tracker);
     if (readers?.size === 0) this.#readers.delete(name);
@@ -300,7 +300,7 @@ export class Tracking {
       return;
     }
     if (reading.version >= changedAt) return;
-    this.#leave(tracker, name);
+    this.#removeReader(tracker, name);
     // Clients that track prefixes are notified separately.
     if (tracker.mode === "bcast" && changedAt !== Number.POSITIVE_INFINITY) return;
     const { namespace, key } = itemNameOf(name);

@@ -6,7 +6,7 @@
 //
 // 1. Give it a kind in ../collections.ts. `kindOf` reads the kind from a value's first bytes.
 // 2. Open its trees with `items.trees(key, kind)`, which creates them if the key is missing. A tree
-//    orders its entries by key (`seek`) or, without keys, by index (`seekPlace`). A log with
+//    orders its entries by key (`seek`) or, without keys, by index (`seekIndex`). A log with
 //    ascending ids appends with `insert(tree.end(), id, entry)`, which fills pages completely.
 // 3. After a change, store the item with `items.putTrees(key, kind, trees)`. That deletes the item
 //    and its pages if the first tree is empty; `items.remove(key)` deletes it at any time.
@@ -26,7 +26,7 @@ export type Entry = {
 export type TreePosition = {
   /** The number of preceding entries. */
   readonly index: number;
-  /** Whether `seek` found its key, or `seekPlace` an entry. */
+  /** Whether `seek` found its key, or `seekIndex` an entry. */
   readonly isFound: boolean;
 };
 
