@@ -106,7 +106,7 @@ async function run(context: Context, source: string, given: FromOptions): Promis
   const cluster = clusterOf(await context.connected());
   if (follow) {
     const importer = await Importer.start(options, { ...cluster, isExplicit: true });
-    const warned = warnOfDurability(context, options, importer.namespaces);
+    const warned = warnIfNotDurable(context, options, importer.namespaces);
     const [code] = await Promise.all([followUntilEnd(context, importer), warned]);
     return code;
   }
@@ -121,7 +121,7 @@ async function run(context: Context, source: string, given: FromOptions): Promis
   const reports = await work.finally(() => progress?.[Symbol.dispose]());
   context.emit(reports, () => reportText(reports));
   const targets = reports.map(({ namespace }) => namespace);
-  if (isServer) await warnOfDurability(context, options, targets);
+  if (isServer) await warnIfNotDurable(context, options, targets);
   if (!given.allowIncomplete && reports.some(({ missing }) => missing > 0)) {
     context.note("cachectl: imported keys were evicted; use --allow-incomplete to accept that");
     return exitCodes.failed;
@@ -129,7 +129,7 @@ async function run(context: Context, source: string, given: FromOptions): Promis
   return reports.some(({ skipped }) => skipped > 0) ? exitCodes.failed : exitCodes.ok;
 }
 
-async function warnOfDurability(
+async function warnIfNotDurable(
   context: Context,
   source: ImportOptions,
   targets: readonly string[],

@@ -11,13 +11,13 @@ type Limits = { limit(key: Key, options: LimitOptions): Promise<LimitResult> };
 export type LimitedRequest = { readonly ip?: string | undefined };
 
 /** A response of Express, or of Fastify behind `raw`. */
-type Result = {
+type ExpressResponse = {
   setHeader(name: string, value: string): unknown;
   statusCode: number;
   readonly headersSent: boolean;
   end(body: string): unknown;
 };
-type Reply = {
+type FastifyReply = {
   readonly raw: unknown;
   header(name: string, value: string): unknown;
   code(status: number): { send(body: unknown): unknown };
@@ -72,7 +72,8 @@ export function rateLimit<Request extends LimitedRequest = LimitedRequest>(
   return (request, response, next) => {
     const respond = (result: LimitResult | undefined): void => {
       // Something else, such as a timeout, has responded in the meantime.
-      if (result && ((isReply(response) ? response.raw : response) as Result).headersSent) return;
+      if (result && ((isReply(response) ? response.raw : response) as ExpressResponse).headersSent)
+        return;
       if (result !== undefined) setHeaders(response, result, max);
       if (result === undefined || result.allowed) next();
       else refuse(response);
@@ -126,13 +127,13 @@ function secondsOf(ms: number): string {
   return `${Math.ceil(ms / 1000)}`;
 }
 
-function isReply(response: object): response is Reply {
+function isReply(response: object): response is FastifyReply {
   return "raw" in response && "code" in response;
 }
 
 function addHeader(response: object, name: string, value: string): void {
   if (isReply(response)) response.header(name, value);
-  else (response as Result).setHeader(name, value);
+  else (response as ExpressResponse).setHeader(name, value);
 }
 
 function refuse(reply: object): void {
@@ -141,7 +142,7 @@ function refuse(reply: object): void {
     reply.code(429).send(body);
     return;
   }
-  const response = reply as Result;
+  const response = reply as ExpressResponse;
   response.statusCode = 429;
   response.setHeader("content-type", "application/json; charset=utf-8");
   response.end(JSON.stringify(body));

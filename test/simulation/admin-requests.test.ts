@@ -5,11 +5,15 @@ import { directedKnobs } from "../../jepsen-like/scenarios/directed/directed.js"
 import { Stage } from "../../jepsen-like/scenarios/directed/stage.js";
 import type { SimNode } from "../../jepsen-like/world/sim/sim-node.js";
 import { instant } from "../../src/base/time.js";
-import type { AdminService, Changed, ChangeTerms } from "../../src/service/admin/admin-service.js";
+import type {
+  AdminChangeOptions,
+  AdminService,
+  Changed,
+} from "../../src/service/admin/admin-service.js";
 
 type AdminCall = (
   admin: AdminService,
-  options: ChangeTerms,
+  options: AdminChangeOptions,
   done: (changed: Changed) => void,
 ) => void;
 

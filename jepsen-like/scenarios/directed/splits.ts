@@ -7,7 +7,7 @@ import { type SplitOperation, splitsByShard } from "../../../src/control/state/o
 import type { Shard } from "../../../src/model/shard-map.js";
 import { slotOf } from "../../../src/model/slot.js";
 import { AutoSplit } from "../../../src/service/admin/auto-split.js";
-import type { HotKeyReports, HotKeysOfAll } from "../../../src/service/admin/hot-key-reports.js";
+import type { ClusterHotKeys, HotKeyReports } from "../../../src/service/admin/hot-key-reports.js";
 import type { Directed } from "./directed.js";
 import {
   aboutShard,
@@ -384,9 +384,9 @@ const writes: Directed = {
 /**
  * Reports of nodes that are this busy and have no hot key: simulated nodes are never overloaded.
  */
-export function workOf(busy: HotKeysOfAll["busy"]): Pick<HotKeyReports, "query"> {
-  const work: Partial<HotKeysOfAll> = { busy, keys: [] };
-  return { query: (_deadline, respond) => respond(work as HotKeysOfAll) };
+export function workOf(busy: ClusterHotKeys["busy"]): Pick<HotKeyReports, "query"> {
+  const work: Partial<ClusterHotKeys> = { busy, keys: [] };
+  return { query: (_deadline, respond) => respond(work as ClusterHotKeys) };
 }
 
 const hotShard: Directed = {

@@ -10,7 +10,7 @@ import type { Settings } from "../../../src/model/settings.js";
 import { fullLease } from "../../../src/model/settings.js";
 import type { Shard } from "../../../src/model/shard-map.js";
 import { slotOf } from "../../../src/model/slot.js";
-import type { AdminService, ChangeTerms } from "../../../src/service/admin/admin-service.js";
+import type { AdminChangeOptions, AdminService } from "../../../src/service/admin/admin-service.js";
 import type { Operation } from "../../history.js";
 import { checkHistory } from "../../invariants/history-checks.js";
 import { missingForLiveness } from "../../invariants/liveness.js";
@@ -466,7 +466,7 @@ export class Stage {
     };
   }
 
-  #operate(ask: (running: RunningNode, options: ChangeTerms) => void): void {
+  #operate(ask: (running: RunningNode, options: AdminChangeOptions) => void): void {
     const running = this.running(this.leader());
     running.process.run("client", () => {
       const deadline = instant(running.clock.now() + 5000);

@@ -4,7 +4,7 @@
 import type { Random } from "../../../src/base/random.js";
 import { instant } from "../../../src/base/time.js";
 import { isInProgress } from "../../../src/control/state/operation.js";
-import type { ChangeTerms } from "../../../src/service/admin/admin-service.js";
+import type { AdminChangeOptions } from "../../../src/service/admin/admin-service.js";
 import type { SimCluster } from "../../world/sim/sim-cluster.js";
 import type { RunningNode, SimNode } from "../../world/sim/sim-node.js";
 import { anyNode, type Begun, type FaultContext, nothingToUndo } from "./fault.js";
@@ -17,7 +17,10 @@ const stormEveryMs = [30, 100, 300, 1000];
 const retryMs = 300;
 
 /** Sends a request to a node and does not wait for the response. */
-function ask(node: SimNode, work: (running: RunningNode, options: ChangeTerms) => void): boolean {
+function ask(
+  node: SimNode,
+  work: (running: RunningNode, options: AdminChangeOptions) => void,
+): boolean {
   const { running } = node;
   if (running === undefined) return false;
   running.process.run("client", () => {

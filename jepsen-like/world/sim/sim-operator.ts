@@ -3,7 +3,7 @@
 
 import type { Random } from "../../../src/base/random.js";
 import type { NodeId } from "../../../src/model/ids.js";
-import type { Changed, ChangeTerms } from "../../../src/service/admin/admin-service.js";
+import type { AdminChangeOptions, Changed } from "../../../src/service/admin/admin-service.js";
 import type { AdminAction, AdminHistory, AdminOperation } from "../../admin-history.js";
 import type { Scheduler } from "./scheduler.js";
 import type { Attempt, OperatorReply, SimListener } from "./sim-listener.js";
@@ -160,7 +160,7 @@ type Ask = Extract<Parameters<SimListener["ask"]>[1], { kind: "admin" }>["ask"];
 /** Turns an action into a call of the admin service. */
 function adminCall(
   action: AdminAction,
-  request: Pick<ChangeTerms, "requestId" | "basisIndex">,
+  request: Pick<AdminChangeOptions, "requestId" | "basisIndex">,
 ): Ask {
   return (node, deadline, respond) => {
     const options = { ...request, deadline };

@@ -5,7 +5,7 @@ import { after } from "../../base/time.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { MemoryReport } from "../../model/statistics/memory-report.js";
 import type { Clock } from "../../ports/clock.js";
-import type { Changed, ChangeTerms } from "../../service/admin/admin-service.js";
+import type { AdminChangeOptions, Changed } from "../../service/admin/admin-service.js";
 import type { ClusterWatch } from "../../service/admin/cluster-watch.js";
 import { refusalAsOf } from "../../service/admin/control-reader.js";
 import type { MemoryRequest } from "../../service/memory/memory-reports.js";
@@ -128,7 +128,7 @@ export class NodeConsole implements ConsoleSource {
 
   #perform(
     action: Exclude<Action, ItemAction>,
-    options: ChangeTerms,
+    options: AdminChangeOptions,
     respond: (changed: Changed) => void,
   ): void {
     const { admin, resharding } = this.#parts.backend;

@@ -253,7 +253,7 @@ function runBatch(
         if (!executed.ok) return refuse(at, executed.error);
         const value = executed.reply.kind === "get" ? executed.reply.value.length : 0;
         bytes += value + resultOverheadBytes;
-        if (value > 0 && bytes > batchReplyBytesMax) return refuse(at, tooMuch());
+        if (value > 0 && bytes > batchReplyBytesMax) return refuse(at, replyTooLarge());
         return put(at, batchResult(executed.reply, backend.region));
       });
     } catch (error) {
@@ -263,7 +263,7 @@ function runBatch(
   }
 }
 
-function tooMuch(): CacheError {
+function replyTooLarge(): CacheError {
   const text = `the batch response exceeds ${batchReplyBytesMax} bytes; request fewer keys`;
   return new CacheError("OVERLOADED", text);
 }

@@ -31,7 +31,7 @@ import { SharedPort } from "./shared-port.js";
 import { invalidationServiceWithFrames, SubscribeStreams } from "./subscribe-streams.js";
 import { type TopologyBackend, topologyHandlers } from "./topology-handlers.js";
 import { topologyServiceWithFrames } from "./topology-updates.js";
-import { type CallContext, tolerant } from "./unary.js";
+import { type CallContext, withLenientDecoding } from "./unary.js";
 
 export type GrpcServerOptions = {
   readonly context: CallContext;
@@ -65,7 +65,7 @@ function apiService(
   definition: ApiService["definition"],
   handlers: ApiService["handlers"],
 ): ApiService {
-  const served = tolerant(definition);
+  const served = withLenientDecoding(definition);
   return { definition: served, handlers: guarded(guard, served, handlers) };
 }
 
@@ -123,16 +123,16 @@ export class GrpcServer {
       this.#requestStreams.accept(stream, caller);
     const servePeer: StreamHandler = (stream, caller) =>
       transport.accept(stream, provenNode(caller));
-    server.addService(tolerant({ ...cacheServiceDefinition, session: sessionMethod }), {
+    server.addService(withLenientDecoding({ ...cacheServiceDefinition, session: sessionMethod }), {
       ...cacheHandlers(context, single),
       session: (call: StreamCall) => serveRequests(acceptCall(call), callerOf(call)),
     });
     server.addService(
-      tolerant(topologyServiceWithFrames),
+      withLenientDecoding(topologyServiceWithFrames),
       topologyHandlers(context, options.topology),
     );
     const admin = adminHandlers(context, options.admin);
-    server.addService(tolerant(adminServiceDefinition), admin);
+    server.addService(withLenientDecoding(adminServiceDefinition), admin);
     const items = cacheHandlers(context, { ...single, cache: services.cacheFor("http") });
     const { listNamespaces } = adminServiceDefinition;
     this.overHttp = [
@@ -144,7 +144,7 @@ export class GrpcServer {
       trace: traceHandler(context, invalidations.receipts),
       ...linkHandlers(context, invalidations.subscriptions.links, services.incomingLinks),
     });
-    server.addService(tolerant(originServiceDefinition), {
+    server.addService(withLenientDecoding(originServiceDefinition), {
       ...this.#origins.handlers,
       import: this.#imports.accept,
     });

@@ -38,9 +38,9 @@ export type CallContext = {
 const deadlineMsMax = 10 * 60_000;
 /**
  * A tenth of the caller's time, but at most this many milliseconds, is reserved for the response,
- * so that a late refusal still arrives before the caller times out.
+ * so that a late error still arrives before the caller times out.
  */
-const returnMsMax = 100;
+const responseReserveMsMax = 100;
 
 /** The reply of a unary call. Use it exactly once. */
 export type Reply<Response> = {
@@ -70,7 +70,10 @@ function requestsIn(request: unknown): number {
   return Math.max(1, items?.length ?? 1);
 }
 
-/** For smaller requests, a larger window would admit too many in one turn. */
+/**
+ * Requests of at least this size enlarge the HTTP/2 flow control window. With smaller ones, that
+ * would admit too many in one event loop turn.
+ */
 const largeBytes = 4096;
 
 /** The approximate memory of a decoded message. */
@@ -92,7 +95,7 @@ export function unary<Request, Response>(
   work: UnaryWork<Request, Response>,
 ): (call: ServerUnaryCall<Request, Response>, send: sendUnaryData<Response>) => void {
   const { queue, clock } = context;
-  const serve = unqueued(context, work);
+  const serve = directHandler(context, work);
   return (call, send) => {
     const path = call.getPath();
     if (queue === undefined || !path.startsWith(dataPath) || queue.isFree) return serve(call, send);
@@ -111,14 +114,14 @@ export function unary<Request, Response>(
   };
 }
 
-function unqueued<Request, Response>(
+function directHandler<Request, Response>(
   context: CallContext,
   work: UnaryWork<Request, Response>,
 ): (call: ServerUnaryCall<Request, Response>, send: sendUnaryData<Response>) => void {
   return (call, send) => {
     const fail = (error: unknown): void => send(statusOf(context, call.getPath(), error));
     if (call.request instanceof MalformedRequest) {
-      fail(malformed(call.request));
+      fail(malformedError(call.request));
       return;
     }
     try {
@@ -149,7 +152,7 @@ export function serverStream<Request, Response>(
       call.emit("error", statusOf(context, call.getPath(), error));
     };
     if (call.request instanceof MalformedRequest) {
-      fail(malformed(call.request));
+      fail(malformedError(call.request));
       return;
     }
     try {
@@ -160,10 +163,10 @@ export function serverStream<Request, Response>(
   };
 }
 
-/** Makes decoders pass malformed requests to the handler, which refuses them clearly. */
-export function tolerant<Definition extends ServiceDefinition<UntypedServiceImplementation>>(
-  definition: Definition,
-): Definition {
+/** Makes decoders pass malformed requests to the handler, which returns a clear error. */
+export function withLenientDecoding<
+  Definition extends ServiceDefinition<UntypedServiceImplementation>,
+>(definition: Definition): Definition {
   const methods = Object.entries(definition).map(([name, method]) => {
     const requestDeserialize = (bytes: Buffer): unknown => {
       try {
@@ -177,7 +180,7 @@ export function tolerant<Definition extends ServiceDefinition<UntypedServiceImpl
   return Object.fromEntries(methods) as Definition;
 }
 
-function malformed(request: MalformedRequest): CacheError {
+function malformedError(request: MalformedRequest): CacheError {
   return new CacheError("INVALID_ARGUMENT", `malformed request: ${request.reason}`);
 }
 
@@ -191,7 +194,7 @@ function deadlineOf(call: { getDeadline(): Date | number }, clock: Clock): Insta
 /** The response deadline for a caller with `remaining` milliseconds left. */
 export function respondBy(remaining: number, now: Instant): Instant {
   const budget = Math.min(remaining, deadlineMsMax);
-  return after(now, budget - Math.min(returnMsMax, Math.max(0, budget) / 10));
+  return after(now, budget - Math.min(responseReserveMsMax, Math.max(0, budget) / 10));
 }
 
 function statusOf(context: CallContext, path: string, error: unknown) {

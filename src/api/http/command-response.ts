@@ -24,7 +24,7 @@ const chunkLength = 256 * 1024;
 /** The keepalive interval, without which proxies would close an idle stream. */
 const keepaliveMs = 15_000;
 const noHeaders = {};
-const cutShort = '{"error":"ERR the node closed the request before responding"}';
+const truncatedError = '{"error":"ERR the node closed the request before responding"}';
 const rawType = { "content-type": "application/octet-stream" };
 
 /** HTTP statuses by Redis error prefix. */
@@ -95,9 +95,9 @@ export class CommandResponse extends EventEmitter implements Wire {
   end(done: () => void): void {
     const { form, response, count } = this.#options;
     if (!this.destroyed && form === "pipeline") {
-      const rest = new Array<string>(count - this.#replies).fill(cutShort).join(",");
+      const rest = new Array<string>(count - this.#replies).fill(truncatedError).join(",");
       this.#finish(200, `${this.#text}${this.#needsComma ? "," : ""}${rest}]`);
-    } else if (!this.destroyed && form !== "stream") this.#finish(503, cutShort);
+    } else if (!this.destroyed && form !== "stream") this.#finish(503, truncatedError);
     response.end();
     done();
     this.destroy();

@@ -45,7 +45,7 @@ type RelationRow = {
 };
 
 /** Lower OIDs belong to built-in objects. */
-const firstOwnOid = 16_384;
+const firstUserOid = 16_384;
 
 /** Each column adds up to two tags to the invalidation of a row. */
 const taggedColumnsMax = 8;
@@ -75,7 +75,7 @@ const relations = String.raw`
     JOIN pg_depend ON classid = 'pg_policy'::regclass AND objid = p.oid
   ), definition AS (
     SELECT ev_class AS owner, ev_action::text AS tree FROM pg_rewrite
-    WHERE ev_type = '1' AND ev_class >= ${firstOwnOid}
+    WHERE ev_type = '1' AND ev_class >= ${firstUserOid}
     UNION ALL SELECT polrelid, polqual::text FROM pg_policy WHERE polcmd IN ('r', '*')
   ), called AS (
     SELECT owner, array_agg(DISTINCT name) AS names FROM (
@@ -157,7 +157,7 @@ export async function relationsOf(database: Database): Promise<readonly Relation
 export async function writersOf(database: Database): Promise<readonly string[]> {
   const functions = await database.rows<{ name: string }>(
     `SELECT DISTINCT lower(proname) AS name FROM pg_proc
-     WHERE oid >= ${firstOwnOid} AND provolatile = 'v' AND prorettype <> 'trigger'::regtype
+     WHERE oid >= ${firstUserOid} AND provolatile = 'v' AND prorettype <> 'trigger'::regtype
      ORDER BY name`,
   );
   return functions.map(({ name }) => name);

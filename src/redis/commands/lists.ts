@@ -21,7 +21,7 @@ import { keysAfterCount } from "./several-keys.js";
 const none = emptyBytes;
 const notPositive = "ERR value is out of range, must be positive";
 /** Advice for when a list is too large for one command. */
-const parts = "read it in parts with LRANGE";
+const splitHint = "read it in parts with LRANGE";
 
 function push(end: End, needsList: boolean): ItemCommand["run"] {
   return (items, args) => {
@@ -42,7 +42,7 @@ function pop(end: End): ItemCommand["run"] {
     if (count < 0) throw new CommandError(notPositive);
     const list = items.list(key);
     if (list.size === 0) return wanted === undefined ? null : { kind: "no-list" };
-    items.work.spend(Math.min(count, list.size), parts);
+    items.work.spend(Math.min(count, list.size), splitHint);
     const elements = list.take(end, count);
     if (elements.length > 0) items.putList(key, list);
     return wanted === undefined ? (elements[0] ?? null) : elements;
@@ -68,7 +68,7 @@ function popFirst(items: Items, args: Args): Reply {
   for (const key of keys) {
     const list = items.list(key);
     if (list.size === 0) continue;
-    items.work.spend(Math.min(count, list.size), parts);
+    items.work.spend(Math.min(count, list.size), splitHint);
     const elements = list.take(from, count);
     items.putList(key, list);
     return [key, elements];
@@ -109,7 +109,7 @@ function search(items: Items, list: List, wanted: Search): number[] {
   const indexes: number[] = [];
   for (let looked = 0; looked < end && indexes.length < matchesMax; looked += searchBatchSize) {
     const count = Math.min(searchBatchSize, end - looked);
-    items.work.spend(count, parts);
+    items.work.spend(count, splitHint);
     const first = from === "LEFT" ? looked : list.size - looked - count;
     const matches = [...list.from(first, count)].flatMap((one, at) => {
       return bytesEqual(one, value) ? [first + at] : [];
@@ -192,7 +192,7 @@ function lpos(items: Items, args: Args): Reply {
 }
 
 /** A trim that keeps at most this fraction and this many elements rewrites the list. */
-const [rewrittenPart, rewrittenMax] = [32, 5000];
+const [rewriteRatio, rewrittenMax] = [32, 5000];
 
 const writes = { writes: true } as const;
 const two = { writes: true, keys: { first: 1, last: 2, step: 1 } } as const;
@@ -290,7 +290,7 @@ export const listCommands = itemCommands("list", {
           return ok;
         }
         // The pages of a list that is replaced are freed incrementally.
-        if (count < size / rewrittenPart && count <= rewrittenMax) {
+        if (count < size / rewriteRatio && count <= rewrittenMax) {
           items.putList(key, new SmallList([...list.from(index, count)]));
           return ok;
         }

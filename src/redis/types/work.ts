@@ -9,7 +9,7 @@ import { type Elements, lengthOf } from "./collection-access.js";
 /** Each command's free element allowance, since small commands cost no more than their requests. */
 const freeElements = 128;
 
-/** Bytes of elements that a step may read: most are copied, and one may be asked for many times. */
+/** The limit on bytes read per step: most elements are copied, and one may be read many times. */
 const bytesMax = 160 * 1024 * 1024;
 
 /** Elements that a step may process on the main thread. Each takes up to about 10 µs. */
@@ -22,7 +22,7 @@ export class Work {
   #spent = 0;
   #bytes = 0;
   /** The work charged to the current command. */
-  #own = 0;
+  #commandWork = 0;
 
   sliceLeft: number;
 
@@ -44,27 +44,27 @@ export class Work {
 
   /** Call this when a command has run. */
   ran(): void {
-    if (this.#own > freeElements) this.#spent += this.#own;
-    this.#own = 0;
+    if (this.#commandWork > freeElements) this.#spent += this.#commandWork;
+    this.#commandWork = 0;
   }
 
   /**
    * Counts elements before they are read or changed.
-   * @param instead advice on splitting the work into several steps
+   * @param hint advice on splitting the work into several steps
    * @throws {CacheError} when there are too many elements. The whole step then has no effect: a
    * transaction must not delete a list that it could not read.
    */
-  spend(elements: number, instead = "iterate over it with a cursor"): void {
-    this.#own += elements;
-    if (this.#own <= freeElements || this.#spent + this.#own <= this.max) {
+  spend(elements: number, hint = "iterate over it with a cursor"): void {
+    this.#commandWork += elements;
+    if (this.#commandWork <= freeElements || this.#spent + this.#commandWork <= this.max) {
       this.charge(elements);
       return;
     }
     const text = `ERR the operation exceeds ${this.max} elements, and has had no effect`;
     const setting = "raise the namespace's max_step_elements";
     // A transaction that is only too large as a whole may be divided.
-    const code = this.#own > this.max ? "INVALID_ARGUMENT" : "ITEM_TOO_LARGE";
-    throw new CacheError(code, `${text}: ${instead}, or ${setting}`);
+    const code = this.#commandWork > this.max ? "INVALID_ARGUMENT" : "ITEM_TOO_LARGE";
+    throw new CacheError(code, `${text}: ${hint}, or ${setting}`);
   }
 
   /** Counts bytes of elements before they are copied. @throws {CacheError} see {@link spend} */
@@ -77,15 +77,15 @@ export class Work {
   }
 
   /** All elements of a collection; see {@link spend}. */
-  all<E>(elements: Elements<E>, instead?: string): Iterable<E> {
-    this.spend(lengthOf(elements), instead);
+  all<E>(elements: Elements<E>, hint?: string): Iterable<E> {
+    this.spend(lengthOf(elements), hint);
     return elements.from(0, lengthOf(elements));
   }
 
   /** Counts elements one by one, for commands that may stop early; see {@link spend}. */
-  *each<E>(elements: Iterable<E>, instead: string): Generator<E> {
+  *each<E>(elements: Iterable<E>, hint: string): Generator<E> {
     for (const element of elements) {
-      this.spend(1, instead);
+      this.spend(1, hint);
       yield element;
     }
   }

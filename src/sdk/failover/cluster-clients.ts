@@ -9,7 +9,7 @@ import { SeenSlots } from "../map/seen-slots.js";
 import { NamespaceClient, type NamespaceParts } from "../namespace-client.js";
 import type { RegionFailover } from "./region-failover.js";
 
-/** Wraps a client's components so that they behave as during an outage. */
+/** Caches the variant of a client's components that behaves as during an outage. */
 const offlineParts = new WeakMap<NamespaceParts, NamespaceParts>();
 
 function offline(parts: NamespaceParts): NamespaceParts {

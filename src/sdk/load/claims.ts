@@ -10,7 +10,7 @@ import { type BackoffOptions, backoffDelay } from "../call/retry-policy.js";
 import type { LoadCalls, LoadHost, LoadQuery } from "./load-calls.js";
 import type { Claim } from "./load-operations.js";
 import type { LoadSettings } from "./load-options.js";
-import { checkNoDeadlock, isInLoader, nameOfLoad } from "./running-loads.js";
+import { checkNoDeadlock, isInLoader, loadIdOf } from "./running-loads.js";
 import { distinctName, type SharedByKey } from "./shared-by-key.js";
 
 const { Loader } = cache.v1.GetRequest;
@@ -194,7 +194,7 @@ export class Claims<Value> {
     let isOriginLimited =
       this.#host.parts.fallback.limiterOf(this.#host.name).perSecond !== undefined;
     for (let refused = 1; claim?.status === "LOADING"; ) {
-      if (isInLoader()) checkNoDeadlock(nameOfLoad(this.#host.parts.router, this.#host.name, key));
+      if (isInLoader()) checkNoDeadlock(loadIdOf(this.#host.parts.router, this.#host.name, key));
       isOriginLimited ||= claim.originBusy === true;
       const requestedAt = performance.now();
       const waitMs = Math.ceil(until - requestedAt);

@@ -25,16 +25,16 @@ export class FallbackValues<Value> {
    * value
    */
   find(name: string, now: number, successes: number): UsableValue<Value> | undefined {
-    const held = this.#values.get(name);
-    if (held === undefined) return undefined;
-    if (now < held.until && held.successes === successes) return { value: held.value?.copy() };
+    const entry = this.#values.get(name);
+    if (entry === undefined) return undefined;
+    if (now < entry.until && entry.successes === successes) return { value: entry.value?.copy() };
     this.#values.delete(name);
     return undefined;
   }
 
-  keep(name: string, held: Entry<Value>): void {
+  keep(name: string, entry: Entry<Value>): void {
     this.#values.delete(name);
-    this.#values.set(name, held);
+    this.#values.set(name, entry);
     if (this.#values.size <= entriesMax) return;
     const [oldest] = this.#values.keys();
     if (oldest !== undefined) this.#values.delete(oldest);

@@ -24,7 +24,7 @@ import type { Fallback } from "./fallback.js";
 import { type Claim, type Claimant, LoadOperation } from "./load-operations.js";
 import type { LoadSettings } from "./load-options.js";
 import type { LoaderResult } from "./run-loader.js";
-import { nameOfLoad } from "./running-loads.js";
+import { loadIdOf } from "./running-loads.js";
 import { hashOf, type KeyRequest } from "./shared-by-key.js";
 
 const lease = cache.v1.GetRequest.LeaseMode.IF_MISS_OR_STALE;
@@ -221,7 +221,7 @@ export class LoadCalls<Value> {
     loaded: LoaderResult<Value>,
     settings: LoadSettings<Value>,
   ): Promise<boolean> {
-    if (failing.size > 0) failing.delete(nameOfLoad(this.#host.parts.router, this.#host.name, key));
+    if (failing.size > 0) failing.delete(loadIdOf(this.#host.parts.router, this.#host.name, key));
     // Aborting a promise-based timer would build two errors for every fill.
     let timer: NodeJS.Timeout | undefined;
     const late = new Promise<boolean>((resolve) => {
@@ -333,7 +333,7 @@ export class LoadCalls<Value> {
 
   /** Records a failure. Returns whether the previous load of the key failed as well. */
   #hasFailedAgain(key: Key): boolean {
-    const name = nameOfLoad(this.#host.parts.router, this.#host.name, key);
+    const name = loadIdOf(this.#host.parts.router, this.#host.name, key);
     if (failing.has(name)) return true;
     if (failing.size >= failingMax) failing.clear();
     failing.add(name);

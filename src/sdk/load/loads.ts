@@ -24,7 +24,7 @@ import {
   type ManyLoader,
 } from "./load-options.js";
 import { formOf, type LoaderResult, runLoader, tagsOf, withTimeout } from "./run-loader.js";
-import { asLoader, checkNoDeadlock, isInLoader, nameOfLoad, trackWait } from "./running-loads.js";
+import { asLoader, checkNoDeadlock, isInLoader, loadIdOf, trackWait } from "./running-loads.js";
 import { distinctName, SharedByKey } from "./shared-by-key.js";
 
 /** A key that this caller has to load. */
@@ -430,7 +430,7 @@ export class Loads<Value> {
 
   #namesOf(keys: readonly Key[]): readonly string[] {
     const { name, parts } = this.#host;
-    return keys.map((key) => nameOfLoad(parts.router, name, key));
+    return keys.map((key) => loadIdOf(parts.router, name, key));
   }
 
   /** The new value if it arrives within `softMs` and does not fail; otherwise the stale one. */

@@ -7,16 +7,16 @@ import { type Key, keyBytes } from "../item-fields.js";
 import type { Router } from "../map/router.js";
 
 /** A running loader: the keys that it loads, and those that each of its calls waits for. */
-type Running = { readonly loads: readonly string[]; readonly awaits: Set<readonly string[]> };
+type RunningLoader = { readonly loads: readonly string[]; readonly awaits: Set<readonly string[]> };
 
 /** The enclosing loader of the current async context. */
-const currentLoader = new AsyncLocalStorage<Running>();
-const running = new Map<string, Set<Running>>();
+const currentLoader = new AsyncLocalStorage<RunningLoader>();
+const running = new Map<string, Set<RunningLoader>>();
 const unnamed = new WeakMap<Router, string>();
 let clients = 0;
 
 /** Identifies a key across all clients of the same cluster. */
-export function nameOfLoad(router: Router, namespace: string, key: Key): string {
+export function loadIdOf(router: Router, namespace: string, key: Key): string {
   let cluster = router.map.clusterId || unnamed.get(router);
   if (cluster === undefined) {
     cluster = `client ${++clients}`;
@@ -30,18 +30,18 @@ export async function asLoader<Result>(
   loads: readonly string[],
   load: () => Promise<Result>,
 ): Promise<Result> {
-  const one: Running = { loads, awaits: new Set() };
+  const entry: RunningLoader = { loads, awaits: new Set() };
   for (const name of loads) {
     const others = running.get(name);
-    if (others === undefined) running.set(name, new Set([one]));
-    else others.add(one);
+    if (others === undefined) running.set(name, new Set([entry]));
+    else others.add(entry);
   }
   try {
-    return await currentLoader.run(one, load);
+    return await currentLoader.run(entry, load);
   } finally {
     for (const name of loads) {
       const others = running.get(name);
-      others?.delete(one);
+      others?.delete(entry);
       if (others?.size === 0) running.delete(name);
     }
     // While async context is tracked, every promise of the process is slower.
@@ -79,12 +79,12 @@ export function checkNoDeadlock(name: string): void {
   throw new CacheError("INVALID_ARGUMENT", `${text}; read from the origin instead`);
 }
 
-function waitsFor(name: string, loader: Running, seen: Set<Running>): boolean {
-  for (const one of running.get(name) ?? []) {
-    if (one === loader) return true;
-    if (seen.has(one)) continue;
-    seen.add(one);
-    for (const names of one.awaits) {
+function waitsFor(name: string, loader: RunningLoader, seen: Set<RunningLoader>): boolean {
+  for (const entry of running.get(name) ?? []) {
+    if (entry === loader) return true;
+    if (seen.has(entry)) continue;
+    seen.add(entry);
+    for (const names of entry.awaits) {
       if (names.some((next) => waitsFor(next, loader, seen))) return true;
     }
   }

@@ -36,7 +36,11 @@ export class SharedByKey<Shared> {
   find({ key, hash, settings }: KeyRequest): Shared | undefined {
     let entry = this.#buckets[hash & (this.#buckets.length - 1)];
     for (; entry !== undefined; entry = entry.next) {
-      if (entry.hash === hash && areSame(entry.key, key) && areAlike(entry.settings, settings))
+      if (
+        entry.hash === hash &&
+        areSame(entry.key, key) &&
+        haveSameTimeouts(entry.settings, settings)
+      )
         break;
     }
     return entry?.shared;
@@ -97,7 +101,7 @@ function areSame(one: Key, other: Key): boolean {
   return Buffer.compare(one, other) === 0;
 }
 
-function areAlike(one: Timeouts, other: Timeouts): boolean {
+function haveSameTimeouts(one: Timeouts, other: Timeouts): boolean {
   if (one === other) return true;
   return one.softMs === other.softMs && one.hardMs === other.hardMs && one.strict === other.strict;
 }

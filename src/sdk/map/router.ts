@@ -27,11 +27,11 @@ export type FailedTry = { readonly address: string; readonly epoch: Epoch };
 export type Locality = { readonly region: string; readonly zone: string };
 
 /** After a fenced takeover, the shard counts as unsettled for this long, or until it responds. */
-const unsettledMs = 2500;
+const failoverGraceMs = 2500;
 /**
  * How many failed nodes an operation remembers. After two other nodes, the primary is tried again.
  */
-const triesRemembered = 2;
+const failedNodesMax = 2;
 /**
  * When only a different cluster has responded for this long, the client switches to it. The old
  * cluster was created again at the same addresses, or recovered from one voter's data.
@@ -185,7 +185,7 @@ export class Router {
     const shard = this.shardOf(slot);
     const present = shard?.epoch ?? noEpoch;
     const tried = new Set<string>();
-    for (const one of failed.slice(-triesRemembered)) {
+    for (const one of failed.slice(-failedNodesMax)) {
       if (one.epoch === present) tried.add(one.address);
     }
     const primary = this.primaryAddress(shard);
@@ -322,7 +322,7 @@ export class Router {
 
   #record(before: ShardView | undefined, after: ShardView, now: number): void {
     if (before === undefined || after.epoch <= before.epoch) return;
-    if (after.takeover === "fenced") this.#unsettled.set(after.id, now + unsettledMs);
+    if (after.takeover === "fenced") this.#unsettled.set(after.id, now + failoverGraceMs);
     else this.#unsettled.delete(after.id);
   }
 

@@ -36,7 +36,7 @@ export type Changed =
   | { readonly ok: false; readonly error: CacheError };
 
 /** Identifies a change; see admin.proto. */
-export type ChangeTerms = {
+export type AdminChangeOptions = {
   /** If empty, this node generates an id. */
   readonly requestId: string;
   /** 0 means the last index that this node has applied. */
@@ -187,7 +187,7 @@ export class AdminService {
   }
 
   /** Proposes a command and waits until it is applied here. */
-  change(command: Command, options: ChangeTerms, respond: (changed: Changed) => void): void {
+  change(command: Command, options: AdminChangeOptions, respond: (changed: Changed) => void): void {
     const needed = firstVersionOf(command.kind);
     const present = this.#node.state.clusterVersion;
     if (present < needed) {
@@ -227,7 +227,7 @@ export class AdminService {
   /** Creates a namespace from assignments by field name. */
   createNamespace(
     request: { readonly name: string; readonly config: Readonly<Record<string, string>> },
-    options: ChangeTerms,
+    options: AdminChangeOptions,
     respond: (changed: Changed) => void,
   ): void {
     const problem = namespaceNameProblem(request.name);
@@ -244,7 +244,7 @@ export class AdminService {
   /** Changes only the named fields of a namespace's config. */
   setNamespace(
     request: SetRequest,
-    options: ChangeTerms,
+    options: AdminChangeOptions,
     respond: (changed: Changed) => void,
   ): void {
     // A leader that has applied its whole log needs no read barrier: any entry that it lacks would
@@ -267,7 +267,7 @@ export class AdminService {
   /** Keys cannot move to another slot, so a namespace that has any keeps its `one_slot`. */
   #setUnlessUsed(
     command: SetNamespace,
-    options: ChangeTerms,
+    options: AdminChangeOptions,
     respond: (changed: Changed) => void,
   ): void {
     const { name, config } = command;
@@ -289,7 +289,7 @@ export class AdminService {
 
   /** Plans a namespace update against the given state. */
   #planOf(request: SetRequest, requestId: string, state: ControlState): PlannedSet {
-    const changed = rememberedOf(state, requestId);
+    const changed = earlierResultOf(state, requestId);
     if (changed !== undefined) return { kind: "answered", changed };
     const { name } = request;
     const present = state.namespaces.get(name);
@@ -339,7 +339,7 @@ export class AdminService {
       /** See `handover-shard`. */
       readonly relieves?: boolean;
     },
-    options: ChangeTerms,
+    options: AdminChangeOptions,
     respond: (changed: Changed) => void,
   ): void {
     const { shard, to, reason, relieves } = request;
@@ -439,7 +439,7 @@ export class AdminService {
  * The result of a request that was applied before. A change that depends on what it reads must
  * check this first, since the state may already contain its own effect.
  */
-export function rememberedOf(state: ControlState, requestId: string): Changed | undefined {
+export function earlierResultOf(state: ControlState, requestId: string): Changed | undefined {
   const result = state.requests.get(requestId)?.result;
   if (result === undefined) return undefined;
   return result.ok ? { ok: true, result } : refusedChange(result.code, result.message);

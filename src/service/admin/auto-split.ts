@@ -8,8 +8,8 @@ import type { NodeDriver } from "../../driver/node.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { Epoch, ShardId } from "../../model/ids.js";
 import { expectationOf, type Member, type Shard } from "../../model/shard-map.js";
-import type { AdminService, ChangeTerms } from "./admin-service.js";
-import type { HotKeyReports, HotKeysOfAll } from "./hot-key-reports.js";
+import type { AdminChangeOptions, AdminService } from "./admin-service.js";
+import type { ClusterHotKeys, HotKeyReports } from "./hot-key-reports.js";
 import { MergePolicy, type MergePolicyOptions } from "./merge-policy.js";
 import type { Resharding } from "./resharding.js";
 import { type LoadedShard, type LoadSample, SplitPolicy } from "./split-policy.js";
@@ -25,16 +25,16 @@ export type AutoSplitOptions = MergePolicyOptions & {
 
 const defaultIntervalMs = 10_000;
 /** A node below this utilization gains nothing from a split. */
-const busyFrom = 0.5;
+const utilizationMin = 0.5;
 
 type Sample = { readonly at: Instant; readonly epoch: Epoch; readonly requests: number };
-type Work = Pick<HotKeysOfAll, "busy" | "keys">;
+type NodeLoads = Pick<ClusterHotKeys, "busy" | "keys">;
 
 /** The responses to one poll. */
 type Reports = {
   readonly at: Instant;
   readonly shards: ReadonlyMap<ShardId, ShardReport>;
-  readonly work: Work;
+  readonly work: NodeLoads;
 };
 
 /** Runs on every node, but acts only on the leader. */
@@ -56,8 +56,8 @@ export class AutoSplit {
     if (at < this.#nextAt) return;
     const deadline = after(at, everyMs);
     this.#nextAt = deadline;
-    const isWanted = above !== undefined || node.state.settings.autoSplit;
-    if (node.leader !== node.self || !isWanted) {
+    const isEnabled = above !== undefined || node.state.settings.autoSplit;
+    if (node.leader !== node.self || !isEnabled) {
       this.#samples.clear();
       this.#policies = undefined;
       this.#hotHalf = undefined;
@@ -106,13 +106,13 @@ export class AutoSplit {
   }
 
   /** A split alone does not reduce the node's load. Returns whether a handover was requested. */
-  #handOverHalf({ shards }: ControlState, { busy }: Work): boolean {
+  #handOverHalf({ shards }: ControlState, { busy }: NodeLoads): boolean {
     const shard = this.#hotHalf === undefined ? undefined : shards[this.#hotHalf];
     this.#hotHalf = undefined;
     if (shard?.primary === undefined || shard.chosen !== undefined) return false;
-    const busyOf = ({ node }: Member): number => busy.get(node) ?? 1;
-    const [to] = shard.inSync.toSorted((a, b) => busyOf(a) - busyOf(b));
-    if (to === undefined || busyOf(to) >= busyOf(shard.primary)) return false;
+    const utilizationOf = ({ node }: Member): number => busy.get(node) ?? 1;
+    const [to] = shard.inSync.toSorted((a, b) => utilizationOf(a) - utilizationOf(b));
+    if (to === undefined || utilizationOf(to) >= utilizationOf(shard.primary)) return false;
     const items = [{ expect: expectationOf(shard), to }];
     const command = {
       kind: "begin-hand-over",
@@ -123,7 +123,7 @@ export class AutoSplit {
     return true;
   }
 
-  #changeOptions(): ChangeTerms {
+  #changeOptions(): AdminChangeOptions {
     const now = this.#options.node.options.ports.clock.now();
     return { requestId: "", basisIndex: 0, deadline: after(now, defaultIntervalMs) };
   }
@@ -137,7 +137,7 @@ export class AutoSplit {
     // Counters of another primary or a new stream cannot be compared.
     const isSame = before?.epoch === shard.epoch && at > before.at;
     const requestsPerSecond = isSame ? ((requests - before.requests) * 1000) / (at - before.at) : 0;
-    const isBusy = (work.busy.get(shard.primary.node) ?? 0) >= busyFrom;
+    const isBusy = (work.busy.get(shard.primary.node) ?? 0) >= utilizationMin;
     const isOverloaded = isBusy && !work.keys.some((key) => key.shard === shard.id);
     return { shard, bytes, requestsPerSecond, isOverloaded };
   }

@@ -5,7 +5,7 @@ import { counter, message, struct } from "../../base/shape.js";
 import { after, earlier } from "../../base/time.js";
 import type { Command } from "../../control/commands/command.js";
 import type { NodeDriver } from "../../driver/node.js";
-import type { AdminService, Changed, ChangeTerms } from "./admin-service.js";
+import type { AdminChangeOptions, AdminService, Changed } from "./admin-service.js";
 import { queryNodes } from "./query-nodes.js";
 
 /**
@@ -36,7 +36,7 @@ export class ChangePropagation {
   }
 
   /** Makes a change, and waits for the other nodes. */
-  change(command: Command, options: ChangeTerms, respond: (changed: Changed) => void): void {
+  change(command: Command, options: AdminChangeOptions, respond: (changed: Changed) => void): void {
     this.#admin.change(command, options, (changed) => {
       if (!changed.ok) {
         respond(changed);

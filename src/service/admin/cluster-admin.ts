@@ -10,11 +10,11 @@ import { CacheError } from "../../model/cache-error.js";
 import { parseClusterSettings, type SettingsChange } from "../../model/cluster-settings.js";
 import { type ClusterVersion, needsVersion } from "../../model/cluster-version.js";
 import {
+  type AdminChangeOptions,
   type AdminService,
   type Changed,
-  type ChangeTerms,
+  earlierResultOf,
   refusedChange,
-  rememberedOf,
 } from "./admin-service.js";
 import { VoterPlacementWait } from "./voter-placement-wait.js";
 
@@ -60,7 +60,7 @@ export class ClusterAdmin {
   /** Changes settings by name; see model/cluster-settings.ts. */
   set(
     settings: Readonly<Record<string, string>>,
-    options: ChangeTerms,
+    options: AdminChangeOptions,
     respond: (changed: Changed) => void,
   ): void {
     const parsed = parseClusterSettings(settings);
@@ -78,7 +78,11 @@ export class ClusterAdmin {
   }
 
   /** Applies settings that have already been validated individually. */
-  change(change: SettingsChange, options: ChangeTerms, respond: (changed: Changed) => void): void {
+  change(
+    change: SettingsChange,
+    options: AdminChangeOptions,
+    respond: (changed: Changed) => void,
+  ): void {
     this.prepare(change, options, (error) => {
       if (error !== undefined) respond({ ok: false, error });
       else this.#admin.change({ kind: "change-settings", change }, options, respond);
@@ -88,7 +92,7 @@ export class ClusterAdmin {
   /** Checks that the Raft voters suit the new settings, and moves them to a new home region. */
   prepare(
     change: SettingsChange,
-    options: Pick<ChangeTerms, "deadline" | "dryRun">,
+    options: Pick<AdminChangeOptions, "deadline" | "dryRun">,
     done: (error: CacheError | undefined) => void,
   ): void {
     const { clusterVersion: present } = this.#node.state;
@@ -164,9 +168,9 @@ export class ClusterAdmin {
   }
 
   /** Raises the cluster version by one, unless a node does not support the next one. */
-  upgrade(reason: string, options: ChangeTerms, respond: (changed: Changed) => void): void {
+  upgrade(reason: string, options: AdminChangeOptions, respond: (changed: Changed) => void): void {
     const { self, upgrade, state } = this.#node;
-    const remembered = rememberedOf(state, options.requestId);
+    const remembered = earlierResultOf(state, options.requestId);
     if (remembered !== undefined) {
       respond(remembered);
       return;

@@ -46,7 +46,7 @@ const hotKeysResponse = message(
   }),
 );
 
-export type HotKeysOfAll = {
+export type ClusterHotKeys = {
   /** The heaviest first. */
   readonly keys: readonly HotKeyReport[];
   /** The utilization of each responding node, from 0 to 1. */
@@ -77,7 +77,7 @@ export class HotKeyReports {
   }
 
   /** Queries all nodes and responds within about a second. */
-  query(deadline: Instant, respond: (response: HotKeysOfAll | CacheError) => void): void {
+  query(deadline: Instant, respond: (response: ClusterHotKeys | CacheError) => void): void {
     this.#admin.read(deadline, (state, asOf) => {
       const { self, calls, options } = this.#node;
       const others = [...state.nodes.values()]

@@ -8,7 +8,7 @@ import type { NodeDriver } from "../../driver/node.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { Epoch, NodeId, ShardId } from "../../model/ids.js";
 import type { AdminService } from "./admin-service.js";
-import type { HotKeyReports, HotKeysOfAll } from "./hot-key-reports.js";
+import type { ClusterHotKeys, HotKeyReports } from "./hot-key-reports.js";
 import type { Resharding } from "./resharding.js";
 
 /** The load of a node. */
@@ -33,19 +33,19 @@ export type HotNodeOffloadOptions = {
 const everyMs = 2000;
 /** The interval after a check that found all nodes below the idle threshold. */
 const idleMs = 6000;
-const idleBelow = 0.03;
+const idleUtilization = 0.03;
 /** A node is offloaded after needing it in this many consecutive checks. */
 const checksNeeded = 4;
 /** A node is offloaded at this utilization, if hot keys use this fraction of its capacity. */
-const busyFrom = 0.6;
-const hotFrom = 0.25;
+const utilizationMin = 0.6;
+const hotShareMin = 0.25;
 /** The maximum utilization of a receiving node, relative to the offloaded node. */
 const targetShare = 0.5;
 /** A node gets its shards back once hot keys use less than this fraction of its capacity. */
-const cooledBelow = 0.05;
+const restoreThreshold = 0.05;
 
 export function needsOffload({ busy, hot }: NodeWork): boolean {
-  return busy >= busyFrom && hot >= hotFrom;
+  return busy >= utilizationMin && hot >= hotShareMin;
 }
 
 /**
@@ -101,14 +101,14 @@ export class HotNodeOffload {
     }
     hotKeys.query(after(now, everyMs), (response) => {
       if (node.leader !== node.self || response instanceof CacheError) return;
-      const isIdle = [...response.busy.values()].every((busy) => busy < idleBelow);
+      const isIdle = [...response.busy.values()].every((busy) => busy < idleUtilization);
       if (isIdle && response.keys.length + this.#offloaded.size === 0)
         this.#nextAt = after(now, idleMs);
       this.#evaluate(response, now);
     });
   }
 
-  #evaluate(response: HotKeysOfAll, now: Instant): void {
+  #evaluate(response: ClusterHotKeys, now: Instant): void {
     const work = workOf(response);
     let overloaded: NodeId | undefined;
     for (const [id, one] of work) {
@@ -153,7 +153,7 @@ export class HotNodeOffload {
       }
       const isReady = shard.inSync.some(({ node }) => node === home);
       const own = work.get(home);
-      if (!isReady || own === undefined || own.hot >= cooledBelow) continue;
+      if (!isReady || own === undefined || own.hot >= restoreThreshold) continue;
       this.#offloaded.delete(id);
       return { shard: id, from: shard.primary.node, to: home };
     }
@@ -179,7 +179,7 @@ export class HotNodeOffload {
   }
 }
 
-function workOf({ keys, busy }: HotKeysOfAll): ReadonlyMap<NodeId, NodeWork> {
+function workOf({ keys, busy }: ClusterHotKeys): ReadonlyMap<NodeId, NodeWork> {
   return new Map(
     [...busy].map(([node, share]) => {
       const own = keys.filter((key) => key.node === node);

@@ -23,7 +23,7 @@ export type MergeChoice = {
 
 const dayMs: Duration = 24 * 3600 * 1000;
 /** The maximum combined load of two shards, as a fraction of the split threshold. */
-const smallPart = 1 / 4;
+const mergeLoadRatio = 1 / 4;
 
 /** One leader's observations of adjacent shards. */
 export class MergePolicy {
@@ -58,7 +58,7 @@ export class MergePolicy {
       const lower = inOrder[at - 1];
       if (lower === undefined || upper.shard.isSplitOff !== true) return [];
       const isSmall = (["bytes", "requestsPerSecond"] as const).every((measure) => {
-        return lower[measure] + upper[measure] <= smallPart * limits[measure];
+        return lower[measure] + upper[measure] <= mergeLoadRatio * limits[measure];
       });
       return isSmall && !isPlaced(lower) && !isPlaced(upper) ? [[lower, upper] as const] : [];
     });

@@ -15,12 +15,12 @@ import { limits } from "../../model/limits.js";
 import { checkNamespaceConfig } from "../../model/namespace-schema.js";
 import { type Policy, type PolicyChange, parsePolicy } from "../../model/policy.js";
 import {
+  type AdminChangeOptions,
   type AdminService,
   type AdminServiceOptions,
   type Changed,
-  type ChangeTerms,
   dryRunResult,
-  rememberedOf,
+  earlierResultOf,
 } from "./admin-service.js";
 import type { ChangePropagation } from "./change-propagation.js";
 import type { ClusterAdmin } from "./cluster-admin.js";
@@ -77,10 +77,14 @@ export class Policies {
     });
   }
 
-  apply(request: PolicyRequest, options: ChangeTerms, respond: (changed: Changed) => void): void {
+  apply(
+    request: PolicyRequest,
+    options: AdminChangeOptions,
+    respond: (changed: Changed) => void,
+  ): void {
     const fail = (error: CacheError): void => respond({ ok: false, error });
     this.#read(options.deadline, fail, (state) => {
-      const remembered = rememberedOf(state, options.requestId);
+      const remembered = earlierResultOf(state, options.requestId);
       if (remembered !== undefined) {
         respond(remembered);
         return;
@@ -103,7 +107,7 @@ export class Policies {
   #prepare(
     request: PolicyRequest,
     state: ControlState,
-    options: Pick<ChangeTerms, "deadline" | "dryRun">,
+    options: Pick<AdminChangeOptions, "deadline" | "dryRun">,
     respond: Respond<Plan>,
   ): void {
     const plan = planOf(request, state);

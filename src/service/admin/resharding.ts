@@ -16,11 +16,11 @@ import { limits } from "../../model/limits.js";
 import { type Member, replicasOf, type Shard } from "../../model/shard-map.js";
 import { DrainCheck } from "../memory/drain-check.js";
 import {
+  type AdminChangeOptions,
   type AdminService,
   type Changed,
-  type ChangeTerms,
   dryRunResult,
-  rememberedOf,
+  earlierResultOf,
 } from "./admin-service.js";
 import { refusalAsOf, type StateAge } from "./control-reader.js";
 import { queryNodes } from "./query-nodes.js";
@@ -69,7 +69,7 @@ export class Resharding {
   }
 
   /** Moves a replica to another node; `from` empty means the primary's. */
-  moveShard(request: MoveRequest, options: ChangeTerms, respond: Respond): void {
+  moveShard(request: MoveRequest, options: AdminChangeOptions, respond: Respond): void {
     this.#make(options, respond, (state) => moveCommand(state, request));
   }
 
@@ -95,7 +95,7 @@ export class Resharding {
       readonly reason: string;
       readonly isAutomatic?: boolean;
     },
-    options: ChangeTerms,
+    options: AdminChangeOptions,
     respond: Respond,
   ): void {
     this.#make(options, respond, (state) => {
@@ -109,7 +109,7 @@ export class Resharding {
   /** Merges two adjacent shards. */
   mergeShards(
     request: { readonly shard: number; readonly other: number; readonly reason: string },
-    options: ChangeTerms,
+    options: AdminChangeOptions,
     respond: Respond,
   ): void {
     this.#make(options, respond, (state) => {
@@ -123,7 +123,7 @@ export class Resharding {
   /** Starts to drain a node. */
   drainNode(
     request: { readonly node: string; readonly reason: string },
-    options: ChangeTerms,
+    options: AdminChangeOptions,
     respond: Respond,
   ): void {
     const begin = (refusal: CacheError | undefined): void =>
@@ -138,7 +138,7 @@ export class Resharding {
   /** Balances the load. With `onto`, only this node is given shards. */
   rebalance(
     request: { readonly onto: string; readonly reason: string },
-    options: ChangeTerms,
+    options: AdminChangeOptions,
     respond: Respond,
   ): void {
     this.#make(options, respond, (state) => {
@@ -151,7 +151,7 @@ export class Resharding {
 
   cancel(
     request: { readonly id: number; readonly reason: string },
-    options: ChangeTerms,
+    options: AdminChangeOptions,
     respond: Respond,
   ): void {
     this.#admin.change({ kind: "cancel-operation", ...request }, options, respond);
@@ -223,9 +223,13 @@ export class Resharding {
   }
 
   /** Reads the state, builds a command from it, and proposes the command. */
-  #make(options: ChangeTerms, respond: Respond, make: (state: ControlState) => Command): void {
+  #make(
+    options: AdminChangeOptions,
+    respond: Respond,
+    make: (state: ControlState) => Command,
+  ): void {
     this.#admin.read(options.deadline, (state, asOf) => {
-      const remembered = rememberedOf(state, options.requestId);
+      const remembered = earlierResultOf(state, options.requestId);
       if (remembered !== undefined) {
         respond(remembered);
         return;

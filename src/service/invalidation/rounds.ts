@@ -22,7 +22,7 @@ const delayMsMax = 15;
  * Callers often call again as soon as their round ends. If two consecutive rounds total this many
  * callers, the second waits briefly for them, or the two groups would alternate forever.
  */
-const gatheredMin = 4;
+const lingerCallersMin = 4;
 const gatherMs = 1;
 /** A round ends at its callers' earliest deadline, so theirs must be this close to the first. */
 const deadlineSpreadMs = 25;
@@ -88,7 +88,7 @@ export class Rounds<Request extends Call, Result> {
     if (this.#timer === undefined) return;
     this.#timer.cancel();
     this.#expected = this.#calls + calls;
-    if (this.#expected < gatheredMin) this.#timers.soon(this.flush);
+    if (this.#expected < lingerCallersMin) this.#timers.soon(this.flush);
     else this.#timer = this.#timers.after(gatherMs, this.flush);
   }
 

@@ -15,7 +15,7 @@ export type MemoryCandidate = {
 };
 
 /** A move must save this fraction of the loads of both namespaces. */
-const savedPartMin = 0.01;
+const savingRatioMin = 0.01;
 /** The minimum simulated reads for a gain to be statistically significant. */
 const gainedReadsMin = 30;
 /**
@@ -78,7 +78,7 @@ function bestMove(from: MemoryCandidate, to: MemoryCandidate): MemoryAdvice | un
     const gain = missesOf(to, 0) - missesOf(to, bytes);
     const loss = Math.max(0, missesOf(from, -bytes) - missesOf(from, 0));
     const isWorthwhile =
-      gain >= gainFactorMin * loss && gain - loss >= savedPartMin * missesPerSecond;
+      gain >= gainFactorMin * loss && gain - loss >= savingRatioMin * missesPerSecond;
     if (!isWorthwhile || gain < gainMin) continue;
     const missesPerSecondAfter = missesPerSecond - gain + loss;
     moves.push({ from: from.name, to: to.name, bytes, missesPerSecond, missesPerSecondAfter });

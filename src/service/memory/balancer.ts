@@ -8,8 +8,8 @@ import { adviceFor, type MemoryCandidate, roundBytes } from "./advice.js";
 /** Curves must have been measured for this long. They restart with every change of size. */
 const defaultSettledMs = 5 * 60_000;
 /** The largest fractions by which one move shrinks the donor and grows the recipient. */
-const takenPartMax = 0.1;
-const addedPartMax = 0.5;
+const shrinkRatioMax = 0.1;
+const growthRatioMax = 0.5;
 /** The cooldown before a move may be reversed. It doubles with each reversal, up to the maximum. */
 const holdMsMin = 30 * 60_000;
 const holdMsMax = 7 * 24 * 60 * 60_000;
@@ -39,7 +39,7 @@ export class Balancer {
     this.#advised = move && directionOf(move.from, move.to);
     if (move === undefined || before !== this.#advised) return undefined;
     const sizeOf = (name: string) => settled.find((one) => one.name === name)?.maxBytes ?? 0;
-    const max = Math.min(takenPartMax * sizeOf(move.from), addedPartMax * sizeOf(move.to));
+    const max = Math.min(shrinkRatioMax * sizeOf(move.from), growthRatioMax * sizeOf(move.to));
     const bytes = roundBytes(Math.min(move.bytes, max));
     return bytes > 0 ? { ...move, bytes } : undefined;
   }

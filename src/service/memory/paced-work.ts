@@ -14,7 +14,7 @@ const pauseMs = 1 as Duration;
 const reuseFactor = 300;
 const reuseMsMax = 120_000;
 /** The fraction of time available to distinct requests, and the burst allowance in milliseconds. */
-const timePart = 0.003;
+const timeShare = 0.003;
 const burstMs = 5000;
 /** Results that are kept or in flight, and callers that wait for one. */
 const jobsMax = 8;
@@ -67,7 +67,7 @@ export class PacedWork<Result> {
   /** Forgets the results that are too old. */
   expire(): void {
     const now = this.#clock.now();
-    this.#creditMs = Math.min(burstMs, this.#creditMs + (now - this.#creditAt) * timePart);
+    this.#creditMs = Math.min(burstMs, this.#creditMs + (now - this.#creditAt) * timeShare);
     this.#creditAt = now;
     for (const [request, { done }] of this.#jobs) {
       if (done !== undefined && done.until <= now) this.#jobs.delete(request);

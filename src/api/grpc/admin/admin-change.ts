@@ -4,7 +4,7 @@
 import type { UntypedServiceImplementation } from "@grpc/grpc-js";
 import type { Instant } from "../../../base/time.js";
 import type { cache } from "../../../gen/messages.js";
-import type { Changed, ChangeTerms } from "../../../service/admin/admin-service.js";
+import type { AdminChangeOptions, Changed } from "../../../service/admin/admin-service.js";
 import { type CallContext, type Reply, unary } from "../unary.js";
 
 /** The fields that identify a change, so that retries are deduplicated. */
@@ -13,7 +13,11 @@ export type ChangeFields = { readonly requestId: string; readonly basisIndex: nu
 /** Creates the handler for a mutation. `work` calls the service. */
 export function changeHandler<Request extends ChangeFields>(
   context: CallContext,
-  work: (request: Request, options: ChangeTerms, respond: (changed: Changed) => void) => void,
+  work: (
+    request: Request,
+    options: AdminChangeOptions,
+    respond: (changed: Changed) => void,
+  ) => void,
 ): UntypedServiceImplementation[string] {
   return unary<Request, cache.v1.AdminChange.$Properties>(
     context,
@@ -36,7 +40,7 @@ export function respondWith<Response>(reply: Reply<Response>, respond: () => Res
   reply.ok(response);
 }
 
-function changeOptions(request: ChangeFields, deadline: Instant): ChangeTerms {
+function changeOptions(request: ChangeFields, deadline: Instant): AdminChangeOptions {
   return { requestId: request.requestId, basisIndex: request.basisIndex, deadline };
 }
 
