@@ -67,7 +67,7 @@ export type RolesGoal = {
 /**
  * The handovers that give every ACTIVE node its share of primaries without moving any replica. A
  * shard that an operator placed elsewhere stays there, and counts for the node that it was taken
- * from.
+ * from. No node is given more than its share, including such shards.
  */
 export function planRoles(state: ControlState, request: RolesGoal): readonly PlannedMove[] {
   return sitesOf(state).flatMap((site) =>
@@ -144,6 +144,8 @@ class PlacementDraft {
   readonly #ranked = new Map<string, Candidates>();
   readonly #counts = { copy: new Map<NodeId, number>(), role: new Map<NodeId, number>() };
   readonly #totals = { copy: 0, role: 0 };
+  /** Primaries that each node has gained by explicit choice, less those that it has lost. */
+  readonly #gained = new Map<NodeId, number>();
   readonly #weight: number;
   readonly #tolerance: number;
   /** Whether an empty node always counts as out of balance, however small its share. */
@@ -180,6 +182,9 @@ class PlacementDraft {
       }
       const leads = chosen ?? primary;
       if (leads !== undefined && isHere(leads)) this.#count("role", leads, 1);
+      if (chosen === undefined || primary === undefined) continue;
+      this.#gained.set(primary, (this.#gained.get(primary) ?? 0) + 1);
+      this.#gained.set(chosen, (this.#gained.get(chosen) ?? 0) - 1);
     }
   }
 
@@ -230,7 +235,8 @@ class PlacementDraft {
 
   /** Whether one of the two is out of bounds, and the step brings both nearer to their shares. */
   #isWorthwhile(kind: "copy" | "role", from: NodeRecord, to: NodeRecord): boolean {
-    const [has, gets] = [this.#of(kind, from.id), this.#of(kind, to.id)];
+    const has = this.#of(kind, from.id);
+    const gets = this.#of(kind, to.id) + Math.max(0, this.#gained.get(to.id) ?? 0);
     const [max, min] = [this.#share(kind, from), this.#share(kind, to)];
     const isNeeded =
       has > Math.ceil(max * (1 + this.#tolerance)) ||

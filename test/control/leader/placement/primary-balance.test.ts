@@ -89,6 +89,15 @@ describe("the primary role", () => {
     expect(led(world)).toEqual(wanted);
   });
 
+  it.each([4, 10])("counts %i manual handovers towards a returned node's share", (count) => {
+    const world = serving();
+    const own = world.state.shards.filter(({ primary }) => primary?.node === "n2");
+    pause(world, "n2");
+    for (const { id } of own.slice(0, count)) handOver(world, id, "n2");
+    world.run(30_000);
+    expect(led(world)).toEqual([10, 10, 10]);
+  });
+
   it("is rebalanced once the placement request is withdrawn", () => {
     const world = serving();
     const before = world.state.shards.map(({ primary }) => primary?.node);
