@@ -21,15 +21,23 @@ export class DelayWindow {
    * Adapts to `amount` of work that has passed.
    * @param ahead how much was in flight before it when it was sent
    * @param msMax the longest round trip to aim at, however slow the path seems
+   * @param ownMs the part of `tookMs` that the sender itself may have caused
    */
-  passed(amount: number, ahead: number, tookMs: Duration, msMax: Duration): void {
+  passed(
+    amount: number,
+    ahead: number,
+    tookMs: Duration,
+    msMax: Duration,
+    ownMs: Duration = 0,
+  ): void {
     // With so little in flight, the delay is the path's own, and a smaller window would not help.
     if (tookMs < this.#baseMs || ahead < this.#sizeMin) this.#baseMs = tookMs;
     const targetMs = Math.min(msMax, 1.5 * this.#baseMs + queueMs);
-    if (tookMs > targetMs) {
+    const pathMs = tookMs - ownMs;
+    if (pathMs > targetMs) {
       // Little's law: all that was ahead has passed in this time.
-      const fitting = (ahead * targetMs) / tookMs;
+      const fitting = (ahead * targetMs) / pathMs;
       this.size = Math.max(this.#sizeMin, Math.min(this.size, fitting));
-    } else if (2 * tookMs <= this.#baseMs + targetMs) this.size += amount;
+    } else if (2 * pathMs <= this.#baseMs + targetMs) this.size += amount;
   }
 }

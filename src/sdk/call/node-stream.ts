@@ -41,6 +41,8 @@ export type NodeStreamParts = {
   readonly onMapVersion: (version: number) => void;
 };
 
+/** Milliseconds between checks for overdue attempts. */
+export const sweepMs = 20;
 /** The limit on unanswered operations until the node has announced its own. */
 const firstWindow = 4096;
 /**
@@ -132,8 +134,11 @@ export class NodeStream {
   #line = new DelayWindow(lineMin);
   readonly #shedder = new LoadShedder();
   #sweptAt = Number.NEGATIVE_INFINITY;
+  #sweptBeforeAt = Number.NEGATIVE_INFINITY;
   #reportedAt = Number.NEGATIVE_INFINITY;
   #hasShed = false;
+  /** Shared until the next sweep, since creating an error costs more than sending a request. */
+  #errors: { late?: CacheError; shed?: CacheError; full?: CacheError } = {};
   readonly #waiting = new WaitingCallers();
   /** Attempts written so far, and how many of them were given to the transport. */
   #written = 0;
@@ -190,7 +195,10 @@ export class NodeStream {
     else if (this.#backlog.length < backlogMax) {
       this.#backlog.push(attempt);
       this.#requestRoom();
-    } else attempt.owner.failed(attempt, tooMany());
+    } else {
+      this.#errors.full ??= tooMany();
+      attempt.owner.failed(attempt, this.#errors.full);
+    }
   }
 
   /**
@@ -213,6 +221,7 @@ export class NodeStream {
   /** Reports attempts that are overdue or past their deadline to their owners. */
   sweep(now: number): void {
     this.#probes = this.#probesAtOnce;
+    this.#errors = {};
     for (const attempt of this.#attempts)
       if (attempt !== undefined) this.#checkAttempt(attempt, now);
     this.#sortBacklog(now);
@@ -221,6 +230,7 @@ export class NodeStream {
     const isBlocked =
       this.#backlog.length > 0 && this.#isLineFull() && this.#answeredAt <= this.#sweptAt;
     if (isBlocked && !this.#presence.isAsked) this.#write(this.#presence.ask(now));
+    this.#sweptBeforeAt = this.#sweptAt;
     this.#sweptAt = now;
     const all = this.#probes <= 0;
     this.#probesAtOnce = all ? Math.min(probesMax, 2 * this.#probesAtOnce) : probesMin;
@@ -244,30 +254,36 @@ export class NodeStream {
   #sortBacklog(now: number): void {
     // A connection that is sending large items is active even without responses.
     const isSilent = Math.min(this.#silentMs(now), now - this.#takenAt) >= this.#progressMs();
-    // All share one error, since creating one costs more than sending a request.
-    let shed: CacheError | undefined;
-    let late: CacheError | undefined;
     for (let left = this.#backlog.length; left > 0; left--) {
       const attempt = this.#backlog.shift();
       if (attempt === undefined || attempt.owner.over) continue;
       const { owner, overdueAt } = attempt;
       const isStuck = isSilent && now >= overdueAt + this.#openBytes / bytesPerMs;
       const leaves = isStuck && (owner.isOvertaken(attempt) || this.#probes-- > 0);
-      if (now >= owner.deadline) {
-        if (this.#isMoving(now)) this.#shedder.missed(attempt.timeoutMs, now);
-        late ??= lateError(this.#address);
-        owner.failed(attempt, late);
-      } else if (!isSilent && this.#sheds(attempt, now)) {
-        this.#hasShed = true;
-        shed ??= shedError(this.#address);
-        owner.failed(attempt, shed);
-      } else if (leaves) {
+      if (this.#dropsStale(attempt, now, isSilent)) continue;
+      if (leaves) {
         owner.failed(
           attempt,
           unsentError(this.#address, "the node is not reading queued requests"),
         );
       } else this.#backlog.push(attempt);
     }
+  }
+
+  /** Fails a queued attempt that has waited too long. Returns whether it did. */
+  #dropsStale(attempt: Attempt, now: number, isSilent: boolean): boolean {
+    const { owner } = attempt;
+    if (now >= owner.deadline) {
+      if (this.#isMoving(now)) this.#shedder.missed(attempt.timeoutMs, now);
+      this.#errors.late ??= lateError(this.#address);
+      owner.failed(attempt, this.#errors.late);
+      return true;
+    }
+    if (isSilent || !this.#sheds(attempt, now)) return false;
+    this.#hasShed = true;
+    this.#errors.shed ??= shedError(this.#address);
+    owner.failed(attempt, this.#errors.shed);
+    return true;
   }
 
   /** A delete may be an invalidation, and a retry may follow an attempt that is still open. */
@@ -489,6 +505,18 @@ export class NodeStream {
     return !isPaced && this.#open < this.#window && this.#unsent.bytes < unsentBytesMax;
   }
 
+  /**
+   * How long a response may have waited for this process, judging by late sweeps. If that counted
+   * as queueing at the node, a busy client would shrink its windows until the node is idle.
+   */
+  #unreadMs({ owner, startedAt }: Attempt, now: number): number {
+    // If responses are too late anyway, larger windows would only waste the node's time.
+    if (now - startedAt < quickMs || now >= owner.deadline) return 0;
+    const sinceSweep = now - Math.max(this.#sweptAt, startedAt);
+    const beforeSweep = this.#sweptAt - Math.max(this.#sweptBeforeAt, startedAt);
+    return Math.max(sinceSweep, beforeSweep, sweepMs) - sweepMs;
+  }
+
   /** Adapts the limit on operations in flight to how fast the node responds. */
   #learn({ operation, startedAt }: Attempt, now: number): void {
     if (operation.waitMs !== undefined) return;
@@ -502,8 +530,10 @@ export class NodeStream {
     while (this.#hasRoom()) {
       const next = this.#backlog.shift();
       if (next === undefined) break;
-      if (next.owner.over) continue;
-      next.begin(this.#parts.turn.now());
+      const now = this.#parts.turn.now();
+      // In a busy process, the last sweep may be long ago.
+      if (next.owner.over || this.#dropsStale(next, now, false)) continue;
+      next.begin(now);
       this.#write(next);
     }
     if (this.#backlog.length > 0) this.#requestRoom();
@@ -536,11 +566,12 @@ export class NodeStream {
     this.#open--;
     this.#openBytes -= attempt.bytes;
     this.#waiting.answered(attempt);
-    this.#learn(attempt, now);
+    const unreadMs = this.#unreadMs(attempt, now);
+    this.#learn(attempt, now - unreadMs);
     if (attempt.ticket > this.#reached) {
       const { ticket, ahead, startedAt, timeoutMs } = attempt;
       const msMax = Math.max(quickMs, this.#shedder.waitMsMax(timeoutMs, now));
-      this.#line.passed(ticket - this.#reached, ahead, now - startedAt, msMax);
+      this.#line.passed(ticket - this.#reached, ahead, now - startedAt, msMax, unreadMs);
       this.#reached = attempt.ticket;
       this.#waiting.reached(attempt.ticket);
     }

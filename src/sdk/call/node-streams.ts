@@ -3,10 +3,7 @@
 
 import { cache } from "../../gen/messages.js";
 import type { Attempt } from "./attempt.js";
-import { NodeStream, type NodeStreamParts } from "./node-stream.js";
-
-/** Milliseconds between checks for overdue attempts. */
-const sweepMs = 20;
+import { NodeStream, type NodeStreamParts, sweepMs } from "./node-stream.js";
 
 export class NodeStreams {
   readonly #parts: NodeStreamParts;

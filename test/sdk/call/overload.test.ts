@@ -14,6 +14,9 @@ const stepMs = 5;
 
 class SlowNode {
   now = 0;
+  /** The length of the client's event loop turn, and whether its timers precede its reads. */
+  turnMs = stepMs;
+  sweepsFirst = false;
   /** How many calls of each kind have ended in each way. */
   ends: Record<string, number> = {};
   hasHeardOfShedding = false;
@@ -71,14 +74,16 @@ class SlowNode {
 
   /** @param load reads that arrive meanwhile, as a multiple of the capacity */
   run(ms: number, load = 0): void {
+    const steps = this.turnMs / stepMs;
     for (const end = this.now + ms; this.now < end; ) {
-      this.call("get", load, 1000);
+      this.call("get", load * steps, 1000);
       while (this.#atEnd.length > 0) this.#atEnd.shift()?.();
-      this.now += stepMs;
-      const results = this.#queue.splice(0, 1).map(({ tag }) => ({ tag, get: {} }));
+      this.now += this.turnMs;
+      if (this.sweepsFirst) this.#stream.sweep(this.now);
+      const results = this.#queue.splice(0, steps).map(({ tag }) => ({ tag, get: {} }));
       const frame = Buffer.from(cache.v1.SessionResponse.encode({ results }).finish());
       if (results.length > 0) this.#listener?.frame(frame);
-      if (this.now % 20 === 0) this.#stream.sweep(this.now);
+      if (!this.sweepsFirst && this.now % 20 === 0) this.#stream.sweep(this.now);
     }
   }
 }
@@ -97,6 +102,23 @@ it.each([2, 5])("uses the whole capacity at %i times the load, and sheds no dele
     "set ok": 100,
   });
   expect(node.hasHeardOfShedding).toBe(true);
+});
+
+it.each([true, false])("keeps the node busy while the client lags (timers first: %s)", (first) => {
+  const node = new SlowNode();
+  node.run(4000, 5);
+  Object.assign(node, { turnMs: 380, sweepsFirst: first, ends: {} });
+  node.run(19_000, 5);
+  expect(node.ends["get ok"]).toBeGreaterThan(0.6 * 200 * 19);
+});
+
+it("does not send queued requests that expired while the client was paused", () => {
+  const node = new SlowNode();
+  node.call("set", 512, 60_000);
+  node.call("increment", 100, 1000);
+  node.turnMs = 3000;
+  node.run(6000);
+  expect(node.ends).toEqual({ "set ok": 512, "increment DEADLINE_EXCEEDED": 100 });
 });
 
 it("sheds nothing of a burst that just meets its deadline", () => {
