@@ -80,7 +80,11 @@ const operationsPerCheck = 16;
 const largeWriteBytes = 512 * 1024;
 
 /** Deletes may be invalidations, and other callers wait for fills and locks. */
-const sheddable: ReadonlySet<number> = new Set([operationField.get, operationField.set]);
+const sheddable: ReadonlySet<number> = new Set([
+  operationField.get,
+  operationField.set,
+  operationField.increment,
+]);
 const shedError = {
   ...errorMessage(new CacheError("OVERLOADED", "the request queued too long; retry later")),
   shed: true,

@@ -71,13 +71,15 @@ async function epochOf(text: string): Promise<number> {
 }
 
 describe("a request stream", () => {
-  it("sheds reads that have queued past their deadline, but no delete", async () => {
+  it("sheds reads and increments that have queued past their deadline, but no delete", async () => {
     await node.call("CacheService.Set", { ...item("bulky"), value: Buffer.alloc(600_000) });
     const stream = new Stream();
-    const reads = Array.from({ length: 20 }, (_, at) => ({ tag: at + 3, get: item("bulky") }));
+    const reads = Array.from({ length: 20 }, (_, at) => ({ tag: at + 4, get: item("bulky") }));
     const late = { tag: 1, deadline_ms: 1, get: item("bulky") };
-    stream.send(...reads, late, { tag: 2, deadline_ms: 1, delete: item("bulky") });
-    const [read, deleted] = await stream.of(1, 2);
+    const increment = { tag: 3, deadline_ms: 1, increment: { ...item("shed"), delta: 1 } };
+    stream.send(...reads, late, increment, { tag: 2, deadline_ms: 1, delete: item("bulky") });
+    const [read, deleted, incremented] = await stream.of(1, 2, 3);
+    expect(part(incremented, "error")).toMatchObject({ code: "OVERLOADED", shed: true });
     expect(part(read, "error")).toMatchObject({ code: "OVERLOADED", retryable: true, shed: true });
     expect(part(deleted, "error")).not.toMatchObject({ shed: true });
     await stream.end();
