@@ -13,19 +13,24 @@ import { BenchCluster } from "../support/cluster.js";
 import { type BenchOptions, type BenchResult, runBench, say } from "../support/command-line.js";
 import { holdfastVersion } from "../support/machine.js";
 
+const topology = { nodes: 3, shards: 3, leaseMs: 1000 };
 const timeoutMs = 1000;
 /** After the overload: the load as a part of the capacity, and how long it is watched. */
 const normal = { load: 0.5, seconds: 7, successRate: 0.99, stepMs: 250 };
+/** An overload is repeated if the capacity changed by more than this part meanwhile. */
+const driftMax = 0.2;
+const roundsMax = 3;
 
+type Round = { readonly capacity: number; readonly goodput: number; readonly drift: number };
 type Figures = Record<string, number>;
-type Send = (turn: number) => Promise<unknown>;
+type Send = (turn: number, call: { readonly timeoutMs: number }) => Promise<unknown>;
 
 /** Replies per second while this many requests are in flight. */
 async function capacityOf(send: Send, inFlight: number, seconds: number): Promise<number> {
   const from = performance.now();
   let turn = 0;
   const loop = async (): Promise<void> => {
-    while (performance.now() - from < seconds * 1000) await send(turn++);
+    while (performance.now() - from < seconds * 1000) await send(turn++, { timeoutMs: 30_000 });
   };
   await Promise.all(Array.from({ length: inFlight }, loop));
   return (turn * 1000) / (performance.now() - from);
@@ -49,7 +54,7 @@ async function offer(
         const endedMs = performance.now() - from;
         ended(isOk && endedMs - dueMs <= timeoutMs, dueMs, endedMs);
       };
-      send(turn).then(
+      send(turn, { timeoutMs }).then(
         () => end(true),
         () => end(false),
       );
@@ -58,14 +63,14 @@ async function offer(
 }
 
 /**
- * Timely replies per second over the whole overload, and the time until success rates are normal.
+ * Timely replies per second over the whole overload, and the seconds until calls succeed again.
  */
 async function overload(
   send: Send,
   capacity: number,
   times: number,
   seconds: number,
-): Promise<{ goodput: number; recoverySeconds: number }> {
+): Promise<{ timely: number; recovery: number }> {
   let timely = 0;
   await offer(send, { perSecond: capacity * times, seconds }, (isInTime, _, endedMs) => {
     if (isInTime && endedMs <= seconds * 1000) timely++;
@@ -80,20 +85,51 @@ async function overload(
   await delay(timeoutMs * 1.1);
   const allowed = ((perSecond * stepMs) / 1000) * (1 - successRate);
   const steps = failures.findLastIndex((count) => count > allowed) + 1;
-  return { goodput: timely / seconds / capacity, recoverySeconds: (steps * stepMs) / 1000 };
+  return { timely: timely / seconds, recovery: (steps * stepMs) / 1000 };
 }
 
 /**
  * Lets a process run for 5 ms in every 40, as a CPU quota does. A node with a whole core serves
- * more than this process could ask for.
+ * more than this process could ask for. Where Linux reports it, time spent waiting for a core does
+ * not count: otherwise the other processes take up to two thirds of the quota.
  */
 function limitCpu(pid: number): Worker {
-  const program = `const cell = new Int32Array(new SharedArrayBuffer(4));
-    for (;;) for (const [signal, ms] of [["SIGSTOP", 35], ["SIGCONT", 5]]) {
-      process.kill(${pid}, signal);
+  const program = `const { existsSync, readFileSync } = require("node:fs");
+    const file = "/proc/${pid}/schedstat";
+    const times = () =>
+      existsSync(file) ? readFileSync(file, "utf8").split(" ").map((ns) => ns / 1e6) : [0, 0];
+    const cell = new Int32Array(new SharedArrayBuffer(4));
+    const hold = (signal, ms) => {
+      const from = performance.now();
+      if (ms > 0) process.kill(${pid}, signal);
       Atomics.wait(cell, 0, 0, ms);
+      return performance.now() - from;
+    };
+    for (let quotaMs = 5, before = times(); ; ) {
+      const openMs = hold("SIGCONT", quotaMs);
+      const periodMs = openMs + hold("SIGSTOP", Math.max(1, 40 - openMs));
+      const after = times();
+      const [ranMs, waitedMs] = after.map((ms, at) => ms - before[at]);
+      quotaMs = Math.min(20, quotaMs + periodMs / 8 - Math.max(ranMs, openMs - waitedMs));
+      before = after;
     }`;
   return new Worker(program, { eval: true, execArgv: [] });
+}
+
+/** Waits for the handovers that even out a new cluster, which would move the load. */
+async function untilBalanced({ admin }: CacheClient): Promise<void> {
+  for (
+    const deadline = performance.now() + 30_000;
+    performance.now() < deadline;
+    await delay(200)
+  ) {
+    if ((await admin.nodes()).every(({ primaries }) => primaries === 1)) return;
+  }
+  throw new Error("the primaries were not balanced within 30 s");
+}
+
+async function epochsOf({ admin }: CacheClient): Promise<number[]> {
+  return (await admin.shards()).map(({ record }) => record.epoch);
 }
 
 async function keysOn({ admin }: CacheClient, node: string): Promise<string[]> {
@@ -104,52 +140,95 @@ async function keysOn({ admin }: CacheClient, node: string): Promise<string[]> {
   });
 }
 
-async function limited(
-  by: "cpu" | "bandwidth",
-  { basePort, quick }: BenchOptions,
-): Promise<Figures> {
-  await using cluster = await LiveCluster.start({ nodes: 3, shards: 3, leaseMs: 1000, basePort });
-  await boot(cluster);
-  await using client = await connect({ endpoints: [...cluster.clientAddresses().values()] });
+/** Chooses the node to limit, and keys that it serves. */
+async function targetOf(client: CacheClient): Promise<{ id: string; pid: number; keys: string[] }> {
   // Either would move the load away from the limited node.
   await client.admin.setCluster({ auto_split: "off", auto_balance: "off" });
+  await untilBalanced(client);
   const { leader, nodes } = await client.admin.status();
-  const node = nodes.find(({ id, primaries }) => id !== leader && primaries > 0);
-  if (!node?.pid) throw new Error("no follower leads a shard");
-  const keys = await keysOn(client, node.id);
-  // Otherwise the client would go around the narrow link through other nodes.
-  const endpoints = [cluster.network.clientAddressOf(node.id)];
-  await using direct = await connect({ endpoints, endpointsOnly: true });
-  const items = (by === "cpu" ? client : direct).namespace("default");
-  const sender =
-    (options: { readonly timeoutMs: number }): Send =>
-    (turn) => {
-      const key = keys[turn % keys.length] ?? "";
-      return by === "cpu" ? items.increment(key, 1, options) : items.get(key, options);
-    };
-  if (by === "bandwidth") await Promise.all(keys.map((key) => items.set(key, "x".repeat(10_000))));
-  const patient = sender({ timeoutMs: 30_000 });
-  await capacityOf(patient, 256, 2);
-  const lossesBefore = (await client.admin.losses()).length;
-  const quota = by === "cpu" ? limitCpu(node.pid) : undefined;
-  if (by === "bandwidth")
-    cluster.network.setClientLink(node.id, { kind: "throttle", bytesPerSecond: 2e6 });
+  const node = nodes.find(({ id }) => id !== leader);
+  if (!node?.pid) throw new Error("no follower is running");
+  return { id: node.id, pid: node.pid, keys: await keysOn(client, node.id) };
+}
+
+/**
+ * Compares each overload with the mean of the capacities before and after it, since the speed of a
+ * virtual machine can halve or double within seconds. Goodput comes from the steadiest round;
+ * recovery and failovers count in every round.
+ * @param concurrencies the one with the best throughput measures the capacity
+ */
+async function measure(
+  client: CacheClient,
+  send: Send,
+  concurrencies: readonly number[],
+  { quick }: BenchOptions,
+): Promise<Figures> {
+  const epochs = await epochsOf(client);
+  const rates: number[] = [];
+  for (const inFlight of concurrencies) rates.push(await capacityOf(send, inFlight, 2));
+  const inFlight = concurrencies[rates.indexOf(Math.max(...rates))] ?? 1;
+  let latest = await capacityOf(send, inFlight, 4);
+  let recoverySeconds = 0;
+  const steadiest = async (times: number): Promise<Round> => {
+    let kept: Round = { capacity: 0, goodput: 0, drift: Number.POSITIVE_INFINITY };
+    for (let left = quick ? 1 : roundsMax; left > 0 && kept.drift > driftMax; left--) {
+      const before = latest;
+      const { timely, recovery } = await overload(send, before, times, quick ? 5 : 12);
+      recoverySeconds = Math.max(recoverySeconds, recovery);
+      latest = await capacityOf(send, inFlight, 4);
+      const [from, during, to] = [before, timely, latest].map(Math.round);
+      say(`${times}x: ${during} timely replies/s; capacity ${from} before, ${to} after`);
+      const capacity = (before + latest) / 2;
+      const drift = Math.max(before, timely, latest) / Math.min(before, latest) - 1;
+      if (drift < kept.drift) kept = { capacity, goodput: timely / capacity, drift };
+    }
+    return kept;
+  };
+  const twice = await steadiest(2);
+  const fivefold = await steadiest(5);
+  return {
+    capacity: twice.capacity,
+    capacityDrift: Math.max(twice.drift, fivefold.drift),
+    goodputAt2x: twice.goodput,
+    goodputAt5x: fivefold.goodput,
+    recoverySeconds,
+    failovers: (await epochsOf(client)).filter((epoch, at) => epoch !== epochs[at]).length,
+  };
+}
+
+/** Uses no proxies: they run in this process, so heartbeats would wait for the load generator. */
+async function cpu(options: BenchOptions): Promise<Figures> {
+  const { basePort } = options;
+  await using cluster = await BenchCluster.start({ ...topology, memory: "512mb", basePort });
+  const { client } = cluster;
+  const { pid, keys } = await targetOf(client);
+  const items = client.namespace("default");
+  const send: Send = (turn, call) => items.increment(keys[turn % keys.length] ?? "", 1, call);
+  // Throughput rises for about 6 s while the code is compiled, and far longer under the quota.
+  await capacityOf(send, 256, 8);
+  const quota = limitCpu(pid);
   try {
-    const capacity = await capacityOf(patient, by === "cpu" ? 512 : 32, 4);
-    const seconds = quick ? 5 : 12;
-    const twice = await overload(sender({ timeoutMs }), capacity, 2, seconds);
-    const fivefold = await overload(sender({ timeoutMs }), capacity, 5, seconds);
-    return {
-      capacity,
-      goodputAt2x: twice.goodput,
-      goodputAt5x: fivefold.goodput,
-      recoverySeconds: Math.max(twice.recoverySeconds, fivefold.recoverySeconds),
-      failovers: (await client.admin.losses()).length - lossesBefore,
-    };
+    return await measure(client, send, [512, 1024, 2048], options);
   } finally {
-    await quota?.terminate();
-    process.kill(node.pid, "SIGCONT");
+    await quota.terminate();
+    process.kill(pid, "SIGCONT");
   }
+}
+
+async function bandwidth(options: BenchOptions): Promise<Figures> {
+  await using cluster = await LiveCluster.start({ ...topology, basePort: options.basePort });
+  await boot(cluster);
+  await using client = await connect({ endpoints: [...cluster.clientAddresses().values()] });
+  const { id, keys } = await targetOf(client);
+  // Otherwise the client would go around the narrow link through other nodes.
+  const endpoints = [cluster.network.clientAddressOf(id)];
+  await using direct = await connect({ endpoints, endpointsOnly: true });
+  const items = direct.namespace("default");
+  const send: Send = (turn, call) => items.get(keys[turn % keys.length] ?? "", call);
+  await Promise.all(keys.map((key) => items.set(key, "x".repeat(10_000))));
+  await capacityOf(send, 256, 2);
+  cluster.network.setClientLink(id, { kind: "throttle", bytesPerSecond: 2e6 });
+  return await measure(client, send, [32], options);
 }
 
 async function pause({ basePort, quick }: BenchOptions): Promise<Figures> {
@@ -175,11 +254,7 @@ async function pause({ basePort, quick }: BenchOptions): Promise<Figures> {
   return { itemsKeptAfterPause: (await count((key) => items.get(key))) / before };
 }
 
-const parts = {
-  cpu: (options: BenchOptions) => limited("cpu", options),
-  bandwidth: (options: BenchOptions) => limited("bandwidth", options),
-  pause,
-};
+const parts = { cpu, bandwidth, pause };
 
 async function bench(options: BenchOptions): Promise<BenchResult> {
   const worst: Figures = {};
