@@ -10,21 +10,21 @@ import { LoneShard } from "./single-shard.js";
 const evictionNone = { ...defaultNamespaceConfig, eviction: "none" } as const;
 
 it("lets a write wait while invalidated items may be left, and frees the large ones first", () => {
-  const lone = new LoneShard({ config: { shareBytes: 150_000, config: evictionNone } });
+  const primary = new LoneShard({ config: { shareBytes: 150_000, config: evictionNone } });
   const large = "v".repeat(60_000);
   const isEarly = () => {
-    const evaluation = lone.evaluate(setRequest("new", large + large));
+    const evaluation = primary.evaluate(setRequest("new", large + large));
     return evaluation.kind === "refuse" ? evaluation.isEarly : "fits";
   };
-  for (let at = 0; at < 300; at++) lone.send(setRequest(`small-${at}`, "v"));
-  for (const key of ["a", "b"]) lone.send({ ...setRequest(key, large), tags: ["old"] });
+  for (let at = 0; at < 300; at++) primary.send(setRequest(`small-${at}`, "v"));
+  for (const key of ["a", "b"]) primary.send({ ...setRequest(key, large), tags: ["old"] });
   expect(isEarly()).toBe(false);
-  lone.log({ kind: "invalidate-tag", namespace: namespaceId(7), tag: "other" });
+  primary.log({ kind: "invalidate-tag", namespace: namespaceId(7), tag: "other" });
   expect(isEarly()).toBe(true);
-  lone.store.sweep(sequence(lone.last), 1000);
+  primary.store.sweep(sequence(primary.last), 1000);
   expect(isEarly()).toBe(false);
-  lone.log({ kind: "invalidate-tag", namespace: namespaceId(7), tag: "old" });
-  expect(lone.store.sweep(sequence(lone.last), 2)).toBe(2);
+  primary.log({ kind: "invalidate-tag", namespace: namespaceId(7), tag: "old" });
+  expect(primary.store.sweep(sequence(primary.last), 2)).toBe(2);
   expect(isEarly()).toBe("fits");
 });
 

@@ -49,7 +49,7 @@ const setAll =
 const randomBelow = (random: Random, end: number) => Math.floor(random.float() * end);
 const sweep = (shard: LoneShard) => shard.store.sweep(sequence(shard.last), 8 * count);
 
-it("stores a slice at a time, and shows all items meanwhile", () => {
+it("stores items incrementally, and serves all of them meanwhile", () => {
   const shard = shardWith();
   run(shard, true, setAll("new"));
   shard.engine.writeDeferred();

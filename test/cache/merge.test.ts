@@ -181,8 +181,8 @@ it("keeps a lock until it expires, and gives the next holder a higher token", ()
   const lock = (owner: string): number => {
     const request = { kind: "lock", owner, want: "take", ttlMs: 5000, placeMs: 0 } as const;
     const step = coordinationStep({ namespace: "n", key: utf8(upper) }, request);
-    const answer = decodeResponse(resultOf(shards.send(step)));
-    return answer.kind === "lock" ? answer.fenceToken : Number.NaN;
+    const response = decodeResponse(resultOf(shards.send(step)));
+    return response.kind === "lock" ? response.fenceToken : Number.NaN;
   };
   const first = lock("first");
   shards.merge().pass(4999);

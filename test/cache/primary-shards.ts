@@ -58,7 +58,7 @@ export class LedShards {
     this.logEverywhere(configRecord({ config, shareBytes, shareItems, version: ++this.#version }));
   }
 
-  /** Logs a record in every shard, and frees what it kills. */
+  /** Logs a record in every shard, and frees the items that it invalidates. */
   logEverywhere(record: DataRecord): void {
     for (const shard of this.shards) {
       this.#log(shard, record);

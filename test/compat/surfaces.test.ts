@@ -6,11 +6,11 @@ import { type Configured, configOf, configOfArgs } from "./configured.js";
 import { leftBy, releases } from "./releases.js";
 import { broken, surfaces } from "./surfaces.js";
 
-const now = new Map<string, readonly string[]>();
+const currentLines = new Map<string, readonly string[]>();
 /** The current release's lines, computed once for all comparisons. */
 async function linesOf(name: string): Promise<readonly string[]> {
-  const lines = now.get(name) ?? (await surfaces[name]?.()) ?? [];
-  now.set(name, lines);
+  const lines = currentLines.get(name) ?? (await surfaces[name]?.()) ?? [];
+  currentLines.set(name, lines);
   return lines;
 }
 
@@ -26,17 +26,17 @@ for (const release of releases) {
     it("yields the same node configuration", () => {
       const configured: Configured[] = JSON.parse(leftBy(release, "configured.json"));
       for (const { file, words, config } of configured) {
-        const today = file === undefined ? configOfArgs(words ?? []) : configOf(file);
+        const current = file === undefined ? configOfArgs(words ?? []) : configOf(file);
         // The shard count applies only to a new cluster, which splits its shards as it grows.
-        const namesShards = JSON.stringify([file, words]).includes("shards");
-        const expected = namesShards
+        const setsShards = JSON.stringify([file, words]).includes("shards");
+        const expected = setsShards
           ? config
-          : { ...config, shards: defaultShardCount(Number(today["nodes"])) };
+          : { ...config, shards: defaultShardCount(Number(current["nodes"])) };
         // The default stop timeout grows with the memory, and never shrinks.
         const hasLongerStop =
           !/stop-?timeout/i.test(JSON.stringify([file, words])) &&
-          Number(today["stopMsMax"]) > Number(config["stopMsMax"]);
-        const actual = hasLongerStop ? { ...today, stopMsMax: config["stopMsMax"] } : today;
+          Number(current["stopMsMax"]) > Number(config["stopMsMax"]);
+        const actual = hasLongerStop ? { ...current, stopMsMax: config["stopMsMax"] } : current;
         expect({ file, words, config: actual }).toMatchObject({ file, words, config: expected });
       }
     });

@@ -277,7 +277,7 @@ describe("R10", () => {
     const bootstrap = new ClusterBootstrap(n2, names, { agreed: [n1, n2, n3] });
     const fresh = member("n1", "empty");
     bootstrap.receive(n1.id, { kind: "new", self: fresh, names });
-    expect(bootstrap.next(), "an answer from before").toBeUndefined();
+    expect(bootstrap.next(), "a stale response").toBeUndefined();
     bootstrap.receive(n1.id, { kind: "new", self: fresh, names }, bootstrap.members);
     expect(bootstrap.next()).toEqual({ kind: "give-up", agreed: undefined, gone });
     bootstrap.onPromised({ agreed: undefined, gone });

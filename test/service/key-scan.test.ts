@@ -132,8 +132,8 @@ function listAll(shards: Shards, count: number, meanwhile: () => void): string[]
   let cursor = 0;
   do {
     let page: ScannedKeys | CacheError | undefined;
-    const what = { namespace: "default", cursor, count, prefix: nothing, pattern: nothing };
-    scan.scan({ ...what, headBytes: 0 }, instant(1e9), (response) => {
+    const query = { namespace: "default", cursor, count, prefix: nothing, pattern: nothing };
+    scan.scan({ ...query, headBytes: 0 }, instant(1e9), (response) => {
       page = response;
     });
     while (page === undefined) {
@@ -175,18 +175,18 @@ it("can start anywhere in a merged shard to find a random key", () => {
   shards.merge();
   shards.learn();
   shards.answersAtOnce = true;
-  const what = { namespace: "default", count: 1, prefix: nothing, pattern: nothing, headBytes: 0 };
-  const firsts = new Set<string>();
+  const query = { namespace: "default", count: 1, prefix: nothing, pattern: nothing, headBytes: 0 };
+  const firstKeys = new Set<string>();
   for (let turn = 0; turn < 20; turn++) {
     scanOf(shards).scan(
-      { ...what, cursor: cursorAt(shards.random.float()) },
+      { ...query, cursor: cursorAt(shards.random.float()) },
       instant(1e9),
       (page) => {
-        if (!(page instanceof CacheError)) firsts.add(String(page.entries[0]?.key));
+        if (!(page instanceof CacheError)) firstKeys.add(String(page.entries[0]?.key));
       },
     );
   }
-  expect(firsts.size).toBeGreaterThan(10);
+  expect(firstKeys.size).toBeGreaterThan(10);
 });
 
 it("returns every key once while no shard is split", () => {

@@ -16,14 +16,14 @@ import { configRecord, setRequest } from "../requests.js";
 const now = shardTime(1000);
 const namespace = namespaceId(7);
 
-/** Each shard has an equal share of the namespace. At first the node leads all. */
+/** Each shard has an equal share of the namespace. At first the node is primary for all. */
 export class World {
   readonly engine = createCacheEngine();
   readonly stores: ShardStore[];
   /** The evicted keys, in order. */
   readonly evicted: string[] = [];
   readonly roles: string[] = [];
-  /** How often a set had to wait for room. */
+  /** How often a set had to wait for memory. */
   waits = 0;
   /** The shards that may log records. */
   readonly #leading = new Set<number>();
@@ -108,13 +108,13 @@ export class World {
     });
   }
 
-  /** A write that its origin does not have yet. */
+  /** A write that is not yet flushed to the origin. */
   dirty(at: number, key: string): void {
     const item = { namespace, key: utf8(key), value: new Uint8Array(10), expiresAt: shardTime(0) };
     this.log(this.#store(at), { kind: "dirty", ...item, isGone: false, dedupe: undefined });
   }
 
-  /** The origin has all writes. */
+  /** Marks all writes as flushed. */
   clean(): void {
     for (const store of this.stores) {
       const items = [...store.dirty(namespace)].map(({ key, version }) => ({ key, version }));

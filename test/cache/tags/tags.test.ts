@@ -58,13 +58,13 @@ describe("after many tags were invalidated", () => {
   });
 
   it("the tag table reduces the memory available to items", () => {
-    const lone = new LoneShard({ memory: { bytesMax: 2 ** 20 } });
+    const primary = new LoneShard({ memory: { bytesMax: 2 ** 20 } });
     const freeBytes = () => {
-      lone.engine.allowance(false);
-      return 2 ** 20 - lone.engine.bytesHeld();
+      primary.engine.allowance(false);
+      return 2 ** 20 - primary.engine.bytesHeld();
     };
     const before = freeBytes();
-    lone.send(invalidateRequest(many(500)));
+    primary.send(invalidateRequest(many(500)));
     expect(freeBytes()).toBeLessThan(before - 500 * 16);
   });
 });

@@ -160,7 +160,7 @@ describe("the choice of a successor", () => {
     const query = world.messages("position-query")[0];
     const last = world.messages("position-query").at(-1);
     if (query === undefined || last === undefined) throw new Error("no query");
-    const answer = {
+    const response = {
       kind: "position-answer",
       incarnation: world.member(query.to).incarnation,
       answers: [
@@ -174,13 +174,21 @@ describe("the choice of a successor", () => {
       ],
     } as const;
     const { round, term } = last.message;
-    world.coordinator.receive(query.to, { ...answer, term, round: query.message.round }, world.now);
-    world.coordinator.receive(query.to, { ...answer, term: (term - 1) as never, round }, world.now);
-    const stale = { ...answer, incarnation: 0 as never };
+    world.coordinator.receive(
+      query.to,
+      { ...response, term, round: query.message.round },
+      world.now,
+    );
+    world.coordinator.receive(
+      query.to,
+      { ...response, term: (term - 1) as never, round },
+      world.now,
+    );
+    const stale = { ...response, incarnation: 0 as never };
     world.coordinator.receive(query.to, { ...stale, term, round }, world.now);
     world.pump();
     expect(world.commands("failover")).toHaveLength(1);
-    world.coordinator.receive(query.to, { ...answer, term, round }, world.now);
+    world.coordinator.receive(query.to, { ...response, term, round }, world.now);
     world.pump();
     expect(world.commands("failover")).toHaveLength(2);
   });

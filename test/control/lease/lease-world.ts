@@ -279,7 +279,7 @@ export class HostileWorld {
     }
     const heartbeat = process.node.heartbeat(now, view, () => 0);
     if (heartbeat !== undefined) this.#sendToLeader(process, heartbeat);
-    if (this.random.chance(0.1)) this.#careForReplicas(process, view);
+    if (this.random.chance(0.1)) this.#maintainReplicas(process, view);
   }
 
   #applySome(process: Process): void {
@@ -364,7 +364,7 @@ export class HostileWorld {
     this.#pump(process);
   }
 
-  #careForReplicas(process: Process, view: ControlState): void {
+  #maintainReplicas(process: Process, view: ControlState): void {
     for (const shard of view.shards) {
       if (!process.node.serves(shard, view, this.now(process))) continue;
       const replicas = [process.node.member, ...shard.backups, ...shard.joining];

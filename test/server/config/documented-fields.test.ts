@@ -218,12 +218,12 @@ describe("with a local cluster", () => {
   it("a purge worker accepts every field", async () => {
     // The HTTP server of Node.js rejects the methods that Varnish takes.
     const success = 'HTTP/1.1 200 OK\r\nConnection: close\r\n\r\n{"success":true}';
-    const front = createServer((socket) => {
+    const proxy = createServer((socket) => {
       socket.on("error", () => undefined).once("data", () => socket.end(success));
     });
     const port = ports.base + 180;
-    await once(front.listen(port, "127.0.0.1"), "listening");
-    onTestFinished(() => void front.close());
+    await once(proxy.listen(port, "127.0.0.1"), "listening");
+    onTestFinished(() => void proxy.close());
     const api = `http://${local(port)}`;
     mkdirSync(join(folder, "nginx"));
     const config = {
