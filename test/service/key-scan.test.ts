@@ -43,9 +43,9 @@ class Shards {
   #mapMerges = this.#merges;
   #map: ShardMap | undefined;
   readonly waiting: (() => void)[] = [];
-  asked = 0;
-  mostAtOnce = 0;
-  answersAtOnce = false;
+  requestCount = 0;
+  maxInFlight = 0;
+  isSynchronous = false;
 
   constructor(seed: number, { shards, keys }: { readonly shards: number; readonly keys: number }) {
     this.random = new Random(seed);
@@ -96,11 +96,11 @@ class Shards {
   }
 
   readonly execute: CacheService["execute"] = (request, _options, respond) => {
-    this.asked++;
+    this.requestCount++;
     const reply = (): void => respond({ ok: true, reply: this.#scan(request) as never });
-    if (this.answersAtOnce) reply();
+    if (this.isSynchronous) reply();
     else this.waiting.push(reply);
-    this.mostAtOnce = Math.max(this.mostAtOnce, this.waiting.length);
+    this.maxInFlight = Math.max(this.maxInFlight, this.waiting.length);
   };
 
   #scan(request: DataRequest) {
@@ -174,7 +174,7 @@ it("can start anywhere in a merged shard to find a random key", () => {
   const shards = new Shards(1, { shards: 2, keys: 500 });
   shards.merge();
   shards.learn();
-  shards.answersAtOnce = true;
+  shards.isSynchronous = true;
   const query = { namespace: "default", count: 1, prefix: nothing, pattern: nothing, headBytes: 0 };
   const firstKeys = new Set<string>();
   for (let turn = 0; turn < 20; turn++) {
@@ -199,15 +199,15 @@ it("returns every key once while no shard is split", () => {
 it("queries shards concurrently, but few more than a page needs", () => {
   const sparse = new Shards(1, { shards: 256, keys: 10 });
   listAll(sparse, 1000, () => undefined);
-  expect(sparse.mostAtOnce).toBe(16);
+  expect(sparse.maxInFlight).toBe(16);
   const dense = new Shards(1, { shards: 16, keys: 1600 });
   listAll(dense, 100, () => undefined);
   // Shards with a hundred keys fill a page each.
-  expect(dense.mostAtOnce).toBeLessThanOrEqual(2);
+  expect(dense.maxInFlight).toBeLessThanOrEqual(2);
 });
 
 it("scans thousands of shards that respond synchronously", () => {
   const shards = new Shards(1, { shards: 16_384, keys: 100 });
-  shards.answersAtOnce = true;
+  shards.isSynchronous = true;
   expect(listAll(shards, 1000, () => undefined)).toHaveLength(100);
 });
