@@ -63,6 +63,6 @@ export function decodeControlState(bytes: Uint8Array): ControlState {
   for (const [at, shard] of stored.shards.entries()) {
     if (shard.id !== at) throw new DecodeError(`expected shard ${at}, found ${shard.id}`);
   }
-  const underWay = inProgressOf(stored.operations);
-  return { clusterVersion: versionNeeded(bytes), ...stored, underWay };
+  const inProgress = inProgressOf(stored.operations);
+  return { clusterVersion: versionNeeded(bytes), ...stored, inProgress };
 }

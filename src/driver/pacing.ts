@@ -84,7 +84,7 @@ export class Pacing {
   pace(process: RegisteredProcess | undefined, now: Instant): Pace {
     const { leaving, leader, state, calls, hotKeys } = this.#node;
     if (process?.shards.isIdle !== true || leaving || leader === undefined) return "busy";
-    if (state.underWay.size > 0 || calls.isAwaited) return "busy";
+    if (state.inProgress.size > 0 || calls.isAwaited) return "busy";
     for (const isWaiting of this.#waiters) if (isWaiting()) return "busy";
     const isUsed = this.#isWatched || hotKeys.busy > idleUtilizationMax || process.ages.isUsed(now);
     // Origin permits are piggybacked on heartbeats and confirmations, which then must not be

@@ -222,7 +222,7 @@ const resharded: Directed = {
     stage.merge(0, 1);
     stage.runFor(4000);
     stage.demand(stage.cluster.shardCount === 2, "I44", "closed shards were merged");
-    for (const { id } of stage.cluster.control.newest.underWay.values()) stage.cancel(id);
+    for (const { id } of stage.cluster.control.newest.inProgress.values()) stage.cancel(id);
     member.boot();
     requireOutcome(stage, reopened(stage, index), "exact");
     written.check();

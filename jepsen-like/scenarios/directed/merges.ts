@@ -50,7 +50,7 @@ function requireAll(stage: Stage, values: Values): void {
   }
 }
 
-const operationOf = (stage: Stage) => mergeOf(stage.cluster.control.newest.underWay);
+const operationOf = (stage: Stage) => mergeOf(stage.cluster.control.newest.inProgress);
 
 /** Asks for the merge of shards 0 and 1, and waits until it is in the log. */
 function beginMerge(stage: Stage): void {
@@ -386,7 +386,7 @@ const byItself: Directed = {
 };
 
 const phases: Readonly<Record<string, (stage: Stage) => boolean>> = {
-  moving: (stage) => movesByShard(stage.cluster.control.newest.underWay).size > 0,
+  moving: (stage) => movesByShard(stage.cluster.control.newest.inProgress).size > 0,
   pausing: isPausing,
   released: (stage) => {
     const replica = stage.running(stage.primary(0)).driver.shard(shardId(0));

@@ -68,7 +68,7 @@ const phases: readonly Phase[] = [
 ];
 
 function moveOf(stage: Stage, { shard }: MoveCast): MoveRecord | undefined {
-  return movesByShard(stage.cluster.control.newest.underWay).get(shard as never);
+  return movesByShard(stage.cluster.control.newest.inProgress).get(shard as never);
 }
 
 /** Asserts that the move completes and that earlier acknowledged values are still there. */

@@ -28,8 +28,8 @@ function join(stage: Stage, meanwhile: (node: SimNode) => void): void {
   comeBack(stage, node);
   meanwhile(node);
   const isSettled = (): boolean => {
-    const { nodes, underWay } = stage.cluster.control.newest;
-    return underWay.size === 0 && nodes.get(node.id)?.isNewcomer !== true;
+    const { nodes, inProgress } = stage.cluster.control.newest;
+    return inProgress.size === 0 && nodes.get(node.id)?.isNewcomer !== true;
   };
   stage.eventually("its share", () => replicasOn(stage, node) >= share && isSettled(), withinMs);
   keys.forEach((key, at) => {
@@ -105,8 +105,8 @@ const splitsFew: Directed = {
     leader.boot();
 
     const isSettled = (): boolean => {
-      const { nodes, underWay } = control.newest;
-      return underWay.size === 0 && [...nodes.values()].every((one) => one.isNewcomer !== true);
+      const { nodes, inProgress } = control.newest;
+      return inProgress.size === 0 && [...nodes.values()].every((one) => one.isNewcomer !== true);
     };
     stage.eventually("their shares", isSettled, 2 * withinMs);
     load.stop();

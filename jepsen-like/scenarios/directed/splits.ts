@@ -53,7 +53,7 @@ function begin(stage: Stage, cast = castOf(stage)): SplitCast {
 }
 
 function splitOf(stage: Stage, { shard }: Cast): SplitOperation | undefined {
-  return splitsByShard(stage.cluster.control.newest.underWay).get(shard as never);
+  return splitsByShard(stage.cluster.control.newest.inProgress).get(shard as never);
 }
 
 /** Asserts that earlier acknowledged values exist, in whichever shard has them now. */

@@ -358,7 +358,7 @@ export class Stage {
 
   /** Cancels the shard's move, and does not wait for it. */
   cancelMove(shard: number): void {
-    const move = movesByShard(this.cluster.control.newest.underWay).get(shard as never);
+    const move = movesByShard(this.cluster.control.newest.inProgress).get(shard as never);
     this.cancel(required(`a move of shard ${shard}`, move).id);
   }
 

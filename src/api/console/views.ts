@@ -129,7 +129,7 @@ export const settingViews: readonly SettingView[] = settingRows.map(([, setting]
 });
 
 export function operationViews({ reports }: WatchedState, state: ControlState): OperationView[] {
-  if (state.underWay.size === 0) return [];
+  if (state.inProgress.size === 0) return [];
   const all = operationMessages({ ids: [], ended: false }, state, reports);
   return all.slice(0, operationsMax).map(({ id, kind, shard, from, to, node, step, progress }) => {
     const titles: Readonly<Record<string, string>> = {

@@ -145,10 +145,10 @@ function beginRefusal(draft: Draft, shard: Shard, to: Member): Refusal | undefin
 }
 
 /** A shard is split or merged by a handover to its own primary. */
-function mayPause({ underWay, shards }: Draft, shard: Shard): boolean {
-  const merge = mergeOf(underWay);
+function mayPause({ inProgress, shards }: Draft, shard: Shard): boolean {
+  const merge = mergeOf(inProgress);
   if (merge !== undefined) return pausedBy(merge, shards).includes(shard);
-  return splitsByShard(underWay).has(shard.id);
+  return splitsByShard(inProgress).has(shard.id);
 }
 
 /** Makes each target the primary at a new epoch, without a wait: the old primary released. */
@@ -182,7 +182,7 @@ export function applyTransfer(draft: Draft, command: Transfer): CommandResult {
 /** Whether an operator explicitly requested this shard's move to the target. */
 function isMovedOnRequest(draft: Draft, { id }: Shard, to: Member): boolean {
   if (draft.clusterVersion < 3) return false;
-  const move = movesByShard(draft.underWay).get(id);
+  const move = movesByShard(draft.inProgress).get(id);
   return move?.parent === 0 && sameMember(move.to, to);
 }
 

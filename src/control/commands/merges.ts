@@ -44,7 +44,7 @@ export function applyBeginMerge(draft: Draft, { at, reason }: BeginMerge): Comma
     return refused(draft, "CONFLICT", `slot ${at} is not the boundary between two shards`);
   }
   if (isLinked(draft)) return refused(draft, "CONFLICT", linkedText);
-  const [earlier = mergeOf(draft.underWay)] = splitsByShard(draft.underWay).values();
+  const [earlier = mergeOf(draft.inProgress)] = splitsByShard(draft.inProgress).values();
   if (earlier !== undefined) {
     const text = `operation ${earlier.id} ${earlier.kind}s shard ${earlier.shard}`;
     return refused(draft, "CONFLICT", `${text}; wait for it to finish`);
@@ -64,13 +64,13 @@ function isLinked({ namespaces }: Pick<ControlState, "namespaces">): boolean {
 
 /** Why the shards of a merge cannot pause for it now; undefined if they can. */
 export function mergeBlocker(
-  state: Pick<ControlState, "shards" | "nodes" | "underWay" | "namespaces">,
+  state: Pick<ControlState, "shards" | "nodes" | "inProgress" | "namespaces">,
   merge: MergeOperation,
 ): string | undefined {
-  const { shards, nodes, underWay } = state;
+  const { shards, nodes, inProgress } = state;
   if (isLinked(state)) return linkedText;
   const paused = pausedBy(merge, shards);
-  const moves = movesByShard(underWay);
+  const moves = movesByShard(inProgress);
   for (const shard of paused) {
     const { id, primary, inSync } = shard;
     if (primary === undefined) return `shard ${id} has no primary`;
@@ -100,7 +100,7 @@ function areColocated(a: Shard, b: Shard): boolean {
 
 /** Merges two shards. Every in-sync replica has all their records, and can combine them. */
 export function applyMerge(draft: Draft, { items }: MergeShards): CommandResult {
-  const operation = mergeOf(draft.underWay);
+  const operation = mergeOf(draft.inProgress);
   if (operation === undefined) return refused(draft, "CONFLICT", "no merge is under way");
   const blocker = mergeBlocker(draft, operation);
   if (blocker !== undefined) return refused(draft, "CONFLICT", blocker);
@@ -108,7 +108,7 @@ export function applyMerge(draft: Draft, { items }: MergeShards): CommandResult 
   for (const shard of pausedBy(operation, draft.shards)) {
     const item = items.find(({ expect }) => expect.shard === shard.id);
     const isReleased = item !== undefined && expected(draft, item.expect) === shard;
-    if (!isReleased || pauseOf(draft.underWay, shard) === undefined) {
+    if (!isReleased || pauseOf(draft.inProgress, shard) === undefined) {
       return refused(draft, "CONFLICT", `shard ${shard.id} is not released to be merged`);
     }
     released.push({ shard, last: item.lastSequence, time: item.time });
@@ -134,13 +134,13 @@ function join(draft: Draft, operation: MergeOperation, released: readonly Releas
   draft.record({ kind: "renumber", shards: [renumbered, other], reason: why });
 }
 
-function beginningOf({ underWay, losses }: Draft, released: readonly Released[]): Beginning {
+function beginningOf({ inProgress, losses }: Draft, released: readonly Released[]): Beginning {
   const max = (of: (part: Released) => number): number => Math.max(...released.map(of));
   const isSplit = losses.length >= limits.lossRowsMax;
   const lossEpochs = losses.filter(({ clean }) => !clean).map(({ toEpoch }) => toEpoch);
   return {
     // The index of the entry that began the last pause was never used as an epoch.
-    epoch: max(({ shard }) => pauseOf(underWay, shard)?.beganAt ?? 0) as Epoch,
+    epoch: max(({ shard }) => pauseOf(inProgress, shard)?.beganAt ?? 0) as Epoch,
     last: max(({ last }) => last) as Sequence,
     // ⚑ merged-above-all-parts
     ordinal: max(({ shard }) => shard.ordinal),
@@ -194,7 +194,7 @@ export function endPauses(
   reason: string,
 ): Refusal | undefined {
   for (const shard of pausedBy(merge, draft.shards)) {
-    const isPaused = pauseOf(draft.underWay, shard) !== undefined;
+    const isPaused = pauseOf(draft.inProgress, shard) !== undefined;
     const refusal = isPaused ? abortHandOver(draft, shard, reason) : undefined;
     if (refusal !== undefined) return refusal;
   }

@@ -18,7 +18,7 @@ import { isEligible } from "../state/registry.js";
  * primary may wait for that replica until it learns of the entry: that is always safe.
  */
 export function withoutMovedReplica(draft: Draft, shard: Shard): Shard {
-  const move = movesByShard(draft.underWay).get(shard.id);
+  const move = movesByShard(draft.inProgress).get(shard.id);
   if (move?.what !== "copy" || !hasMember(shard.inSync, move.to)) return shard;
   const { from } = move;
   if (sameMember(shard.primary, from) || !hasMember(shard.inSync, from)) return shard;

@@ -30,11 +30,11 @@ import { cancelSplit } from "./splits.js";
 
 export function applyBeginMoves(draft: Draft, command: BeginMoves): CommandResult {
   const { items, together, parent, reason } = command;
-  const other = [...draft.underWay.values()].find((one) => one.kind === "rebalance");
+  const other = [...draft.inProgress.values()].find((one) => one.kind === "rebalance");
   if (together && other !== undefined) {
     return refused(draft, "CONFLICT", `a rebalance is already in progress (operation ${other.id})`);
   }
-  const moving = new Set(movesByShard(draft.underWay).keys());
+  const moving = new Set(movesByShard(draft.inProgress).keys());
   const possible: { readonly shard: Shard; readonly from: Member; readonly to: Member }[] = [];
   const batch = new Batch(draft);
   for (const { shard: id, from, to } of items) {
@@ -103,7 +103,7 @@ export function applyBeginDrain(draft: Draft, command: BeginDrain): CommandResul
   if ((isAbsent && node.leftAt === undefined) || node.state === "GONE") {
     return refused(draft, "CONFLICT", `${node.id} is ${node.state}`);
   }
-  const existing = drainOf(draft.underWay, node.id);
+  const existing = drainOf(draft.inProgress, node.id);
   if (existing !== undefined) return done(draft, existing.id);
   const others = [...draft.nodes.values()].filter(
     ({ id, state }) => id !== node.id && state === "ACTIVE",
@@ -155,7 +155,7 @@ function cancel(draft: Draft, operation: OperationRecord, reason: string): Refus
   if (operation.kind === "split") return cancelSplit(draft, operation, reason);
   const refusal = operation.kind === "merge" ? endPauses(draft, operation, reason) : undefined;
   if (refusal !== undefined) return refusal;
-  for (const move of movesByShard(draft.underWay).values()) {
+  for (const move of movesByShard(draft.inProgress).values()) {
     // A move that can no longer be undone runs to its end.
     if (move.parent === operation.id) cancelMove(draft, move, reason);
   }

@@ -34,12 +34,12 @@ const done: MoveStatus = { phase: "done", outcome: "" };
  * @param before the state that the command was applied to
  */
 export function settleOperations(draft: Draft, before: ControlState): void {
-  const open = [...draft.underWay.values()];
+  const open = [...draft.inProgress.values()];
   const moves = open.filter((one) => one.kind === "move");
   for (const move of moves) if (isTouched(draft, before, move)) settleMove(draft, move);
   for (const move of moves) if (isTouched(draft, before, move)) cancelIfTargetDrained(draft, move);
   for (const { id, shard } of moves) {
-    const move = draft.underWay.get(id);
+    const move = draft.inProgress.get(id);
     // ⚑ moved-once-in-sync
     if (move?.kind === "move") handOverMoved(draft, move, before.shards[shard]);
   }
@@ -55,7 +55,7 @@ export function settleOperations(draft: Draft, before: ControlState): void {
  */
 function isTouched(draft: Draft, before: ControlState, { id, shard }: MoveRecord): boolean {
   if (draft.nodes !== before.nodes || draft.shard(shard) !== before.shards[shard]) return true;
-  return draft.underWay.get(id) !== before.underWay.get(id);
+  return draft.inProgress.get(id) !== before.inProgress.get(id);
 }
 
 function settleMove(draft: Draft, move: MoveRecord): void {
@@ -93,7 +93,7 @@ function recordPinned(draft: Draft, { shard: id, to, what, parent }: MoveRecord)
 
 /** Cancels a move whose target is being drained, unless the target serves the shard already. */
 function cancelIfTargetDrained(draft: Draft, { id, to }: MoveRecord): void {
-  const move = draft.underWay.get(id);
+  const move = draft.inProgress.get(id);
   if (move?.kind !== "move") return;
   const target = currentRecord(draft.nodes, to);
   // ⚑ no-move-to-drained
@@ -158,7 +158,7 @@ function settleDrain(draft: Draft, drain: DrainRecord): void {
     replicasOf(shard).some((one) => one.node === drain.node && !isCutOff(draft, shard, one));
   if (state === "ACTIVE") {
     const outcome = `${drain.node} was taken back`;
-    for (const move of movesByShard(draft.underWay).values()) {
+    for (const move of movesByShard(draft.inProgress).values()) {
       if (move.parent === drain.id) cancelMove(draft, move, outcome);
     }
     draft.putOperation({ ...drain, phase: "aborted", outcome, endedAt: draft.index });
@@ -170,7 +170,7 @@ function settleDrain(draft: Draft, drain: DrainRecord): void {
 function settleRebalance(draft: Draft, rebalance: RebalanceRecord): void {
   const isPart = (one: OperationRecord): one is MoveRecord =>
     one.kind === "move" && one.parent === rebalance.id;
-  if ([...draft.underWay.values()].some(isPart)) return;
+  if ([...draft.inProgress.values()].some(isPart)) return;
   const moves = [...draft.operations.values()].filter(isPart);
   const lost = moves.filter(({ phase }) => phase === "aborted").length;
   const phase = lost === 0 ? "done" : "aborted";

@@ -36,10 +36,10 @@ function splitSlotRefusal(draft: Draft, shard: Shard, at: Slot): Refusal | undef
     const message = `shard ${shard.id} can be split at slots ${lo + 1} to ${hi}, not at ${at}`;
     return { code: "INVALID_ARGUMENT", message };
   }
-  const existing = splitsByShard(draft.underWay).get(shard.id);
+  const existing = splitsByShard(draft.inProgress).get(shard.id);
   if (existing !== undefined)
     return conflict(`operation ${existing.id} is already splitting shard ${shard.id}`);
-  const merge = mergeOf(draft.underWay);
+  const merge = mergeOf(draft.inProgress);
   if (merge !== undefined)
     return conflict(`operation ${merge.id} merges shards; wait for it to finish`);
   return fullRefusal(draft);
@@ -57,7 +57,7 @@ function fullRefusal(draft: Draft): Refusal | undefined {
 export function applySplit(draft: Draft, command: Split): CommandResult {
   const batch = new Batch(draft);
   batch.item(command.expect, (shard) => {
-    const split = splitsByShard(draft.underWay).get(shard.id);
+    const split = splitsByShard(draft.inProgress).get(shard.id);
     const refusal = splitRefusal(draft, shard, split);
     if (refusal !== undefined || split === undefined) return refusal;
     divide(draft, shard, split);

@@ -202,7 +202,7 @@ export type ControlState = ValueOf<typeof storedState> & {
   /** Which formats and rules the cluster uses; see model/cluster-version.ts. */
   readonly clusterVersion: ClusterVersion;
   /** The few operations that are in progress. */
-  readonly underWay: Operations;
+  readonly inProgress: Operations;
 };
 
 /** The records that are hashed one by one. */
@@ -219,7 +219,7 @@ export const initialControlState: ControlState = {
   shards: [],
   namespaces: SortedMap.of<string, NamespaceRecord>([]),
   operations: SortedMap.of<number, OperationRecord>([]),
-  underWay: SortedMap.of<number, OperationRecord>([]),
+  inProgress: SortedMap.of<number, OperationRecord>([]),
   operationsBegun: 0,
   losses: [],
   history: [],

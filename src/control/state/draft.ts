@@ -86,8 +86,8 @@ export class Draft {
     return this.#state.operations;
   }
 
-  get underWay(): Operations {
-    return this.#state.underWay;
+  get inProgress(): Operations {
+    return this.#state.inProgress;
   }
 
   get history(): readonly HistoryRow[] {
@@ -171,10 +171,10 @@ export class Draft {
   /** Adds an operation or replaces its record. */
   putOperation(operation: OperationRecord): void {
     const { id } = operation;
-    const inProgress = SortedMap.of(this.underWay);
+    const inProgress = SortedMap.of(this.inProgress);
     this.#change({
       operations: SortedMap.of(this.operations).with(id, operation),
-      underWay: isInProgress(operation) ? inProgress.with(id, operation) : inProgress.without(id),
+      inProgress: isInProgress(operation) ? inProgress.with(id, operation) : inProgress.without(id),
     });
   }
 
@@ -213,7 +213,7 @@ export class Draft {
       appliedIndex: this.index,
       mapVersion: this.#mapChanged ? (this.index as MapVersion) : this.#state.mapVersion,
       shards: this.shards,
-      operations: withoutOldest(this.operations, this.underWay),
+      operations: withoutOldest(this.operations, this.inProgress),
       losses: appended(this.losses, this.#losses, limits.lossRowsMax),
       history:
         this.clusterVersion < 2

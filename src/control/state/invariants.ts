@@ -169,7 +169,7 @@ function operationsViolation(before: ControlState, after: ControlState): Violati
 }
 
 /** Three places record whether an operation has ended; they must agree. */
-function inProgressViolation({ operations, underWay }: ControlState): Violation {
+function inProgressViolation({ operations, inProgress }: ControlState): Violation {
   let open = 0;
   for (const operation of operations.values()) {
     const { id, phase } = operation;
@@ -177,11 +177,11 @@ function inProgressViolation({ operations, underWay }: ControlState): Violation 
     if (isOpen !== isInProgress(operation))
       return `operation ${id} has an inconsistent phase: ${phase}`;
     if (!isOpen) continue;
-    if (underWay.get(id) !== operation)
+    if (inProgress.get(id) !== operation)
       return `operation ${id} is missing from the running operations`;
     open++;
   }
-  return open === underWay.size ? undefined : "a finished operation is listed as running";
+  return open === inProgress.size ? undefined : "a finished operation is listed as running";
 }
 
 /** Handovers and their shards must refer to each other, and a shard has one move at a time. */
@@ -199,7 +199,7 @@ function pendingViolation(state: ControlState): Violation {
   }
   const moving = new Set<ShardId>();
   const splitting = new Set<ShardId>();
-  for (const operation of state.underWay.values()) {
+  for (const operation of state.inProgress.values()) {
     const { kind, phase, id } = operation;
     if (phase === "releasing") pending -= 1;
     if (kind === "split") {
@@ -215,7 +215,7 @@ function pendingViolation(state: ControlState): Violation {
       return `operation ${id} is running without its target node`;
     }
   }
-  const merges = [...state.underWay.values()].filter(({ kind }) => kind === "merge").length;
+  const merges = [...state.inProgress.values()].filter(({ kind }) => kind === "merge").length;
   if (merges > (splitting.size === 0 ? 1 : 0))
     return "a merge overlaps with a split or another merge";
   return pending === 0 ? undefined : "no shard refers to a running operation";

@@ -50,7 +50,7 @@ export function recoveredState(
       recovery: undefined,
     })),
     operations: ended(lost.operations, index, reason),
-    underWay: new Map(),
+    inProgress: new Map(),
     history: appended(lost.history, [row], limits.historyRowsMax),
     // It is unknown whether requests in flight at that time were applied.
     // ⚑ recovery-expires-requests

@@ -230,7 +230,7 @@ export class ShardDriver {
     const wasPrimary = this.#isPrimary();
     this.#nodes = state.nodes;
     this.#record = shard;
-    this.#splitSlot = splitSlotOf(state.underWay, shard);
+    this.#splitSlot = splitSlotOf(state.inProgress, shard);
     this.journal.configure(shard, state.settings.journal);
     this.replica.configure(shard, now);
     this.store.setPrimary(this.#isPrimary(), this.replica.releasing());

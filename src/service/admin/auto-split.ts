@@ -74,7 +74,7 @@ export class AutoSplit {
   #evaluate(state: ControlState, reports: Reports): void {
     const loads = state.shards.flatMap((shard) => this.#loadOf(shard, reports) ?? []);
     // Skip the check while operations are running, or if missing reports would skew the mean.
-    if (state.underWay.size > 0 || loads.length < state.shards.length) return;
+    if (state.inProgress.size > 0 || loads.length < state.shards.length) return;
     if (this.#handOverHalf(state, reports.work)) return;
     const memories = [...state.nodes.values()]
       .filter((node) => node.state === "ACTIVE" && holdsItems(node))

@@ -82,7 +82,7 @@ export class ClusterWatch {
         this.#isQuerying = false;
         this.#update({ status });
       });
-      if (this.#parts.node.state.underWay.size > 0) this.#requestProgress(now);
+      if (this.#parts.node.state.inProgress.size > 0) this.#requestProgress(now);
     }
     if (now < this.#trafficAt) return;
     this.#trafficAt = after(now, trafficMs);

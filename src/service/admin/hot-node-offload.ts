@@ -117,7 +117,7 @@ export class HotNodeOffload {
       if (checks >= checksNeeded) overloaded ??= id;
     }
     const { state } = this.#options.node;
-    if (state.underWay.size > 0) return;
+    if (state.inProgress.size > 0) return;
     this.#adopt(state);
     const back = this.#moveBack(state, work);
     if (back !== undefined) this.#handOver(back, true, now);

@@ -250,7 +250,7 @@ export class Resharding {
 /** The current step of an operation, in a few words. */
 export function stepOf(operation: OperationRecord, state: ControlState): string {
   if (operation.kind === "split" && operation.phase === "queued") {
-    const isPausing = splitSlotOf(state.underWay, state.shards[operation.shard]) !== undefined;
+    const isPausing = splitSlotOf(state.inProgress, state.shards[operation.shard]) !== undefined;
     return isPausing ? "releasing" : "waiting";
   }
   if (operation.kind === "merge" && operation.phase === "queued") {

@@ -42,7 +42,7 @@ export class MemoryBalancer {
       ({ config }) => config.balance === "auto",
     );
     // While shards move, their requests are counted at two nodes or at none.
-    if (node.leader !== node.self || balanced.length < 2 || node.state.underWay.size > 0) return;
+    if (node.leader !== node.self || balanced.length < 2 || node.state.inProgress.size > 0) return;
     memory.candidates(after(now, responseMs), (candidates, state) => {
       if (node.leader === node.self) this.#step(candidates, state);
     });

@@ -363,7 +363,8 @@ class Resolver {
           const { primary } = shard;
           const isSplit =
             primary !== undefined &&
-            (splitsByShard(this.#state.operations).has(shard.id) || mergeOf(this.#state.underWay));
+            (splitsByShard(this.#state.operations).has(shard.id) ||
+              mergeOf(this.#state.inProgress));
           return { expect: this.#expect(shard), to: isSplit ? primary : this.#oneOf(others) };
         });
         return { kind, items, reason };

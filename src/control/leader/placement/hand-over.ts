@@ -94,8 +94,8 @@ export class HandOvers {
     const load = primariesByNode(cluster);
     const releasing = releasesByNode(cluster, proposals);
     const led = primaryCounts(cluster.state.shards);
-    const moves = movesByShard(cluster.state.underWay);
-    const splits = splitsByShard(cluster.state.underWay);
+    const moves = movesByShard(cluster.state.inProgress);
+    const splits = splitsByShard(cluster.state.inProgress);
     const home = this.#failback.region(cluster);
     for (const shard of cluster.state.shards) {
       if (proposals.isShardBusy(shard.id)) continue;
@@ -146,7 +146,7 @@ export class HandOvers {
     // ⚑ hand-over-ends
     const cannotSucceed = !inSync || time.hasPassed(after(since, timeouts));
     // Shards that pause for a merge continue together; see merging.ts.
-    const isMerged = sameMember(to, shard.primary) && mergeOf(state.underWay) !== undefined;
+    const isMerged = sameMember(to, shard.primary) && mergeOf(state.inProgress) !== undefined;
     if (ready && released !== undefined && !isMerged) {
       const { lastSequence } = released;
       // A primary releases a shard to itself in order to split it.

@@ -37,8 +37,8 @@ export class Merging {
 
   /** Proposes the next step of the merge that is in progress. */
   plan(cluster: LeaderView, proposals: ProposalTracker): void {
-    const { shards, underWay } = cluster.state;
-    const merge = mergeOf(underWay);
+    const { shards, inProgress } = cluster.state;
+    const merge = mergeOf(inProgress);
     if (merge === undefined) return;
     const paused = pausedBy(merge, shards);
     if (paused.some(({ id }) => proposals.isShardBusy(id))) return;
@@ -51,7 +51,7 @@ export class Merging {
     const { id } = merge;
     if (this.#attempt?.id !== id) this.#attempt = { id, moves: 0, movedAt: time.now };
     const attempt = this.#attempt;
-    const pausing = shards.filter((shard) => pauseOf(state.underWay, shard) !== undefined);
+    const pausing = shards.filter((shard) => pauseOf(state.inProgress, shard) !== undefined);
     const isFit = (member: Member) => roster.active.some((one) => sameMember(one.member, member));
     const isEligible = shards.every(({ inSync }) => inSync.every(isFit));
     const blocker = mergeBlocker(state, merge) ?? (isEligible ? undefined : "a node is not ready");
@@ -60,7 +60,7 @@ export class Merging {
       const isWhole = blocker === undefined && pausing.length === shards.length;
       return isWhole ? mergeOfReleased(shards, cluster) : abortOf(pausing, blocker, cluster);
     }
-    const moves = movesByShard(state.underWay);
+    const moves = movesByShard(state.inProgress);
     if (shards.some((shard) => moves.has(shard.id))) {
       attempt.movedAt = time.now;
       return undefined;

@@ -30,16 +30,16 @@ export class MoveSchedule {
   readonly #pace = new MovePace();
 
   plan(cluster: LeaderView, proposals: ProposalTracker): void {
-    const { underWay } = cluster.state;
-    const moves = movesByShard(underWay);
-    for (const id of this.#awaySince.keys()) if (!underWay.has(id)) this.#awaySince.delete(id);
+    const { inProgress } = cluster.state;
+    const moves = movesByShard(inProgress);
+    for (const id of this.#awaySince.keys()) if (!inProgress.has(id)) this.#awaySince.delete(id);
     const all = [...moves.values()];
     const room = this.#pace.capacity(all, cluster);
     if (all.length > 0) {
       joinTargets(all, room, cluster, proposals);
       this.#cancelUnreachable(all, cluster, proposals);
     }
-    for (const operation of underWay.values()) {
+    for (const operation of inProgress.values()) {
       if (operation.kind === "drain") planDrainMoves(operation, moves, cluster, proposals);
     }
   }
@@ -123,7 +123,7 @@ function byPriority(
   const isAwaited = ({ shard: id, parent }: MoveRecord): boolean => {
     const shard = state.shards[id];
     return (
-      state.underWay.get(parent)?.kind !== "rebalance" ||
+      state.inProgress.get(parent)?.kind !== "rebalance" ||
       (shard !== undefined && replicasOf(shard).some(isDrained))
     );
   };

@@ -31,7 +31,7 @@ export class Newcomers {
     // ⚑ balance-only-if-wanted
     if (!state.settings.autoBalance) return;
     const waiting = roster.active.filter(({ record }) => record.isNewcomer === true);
-    const isBusy = waiting.length === 0 || state.underWay.size > 0;
+    const isBusy = waiting.length === 0 || state.inProgress.size > 0;
     const since = ({ member }: RosterEntry) => this.#liveSince.get(member.incarnation) ?? time.now;
     this.#liveSince = new Map(
       isBusy ? [] : waiting.map((one) => [one.member.incarnation, since(one)]),

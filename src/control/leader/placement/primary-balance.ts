@@ -55,11 +55,11 @@ export class PrimaryBalance {
   plan(cluster: LeaderView, proposals: ProposalTracker, isAwaited: boolean): void {
     const { state, roster } = cluster;
     if (state.clusterVersion < versionNeeded) return;
-    const handOvers = [...state.underWay.values()].filter(({ kind }) => kind === "hand-over");
+    const handOvers = [...state.inProgress.values()].filter(({ kind }) => kind === "hand-over");
     // Wait for moves, since they also transfer primaries.
     const isBusy =
       isAwaited ||
-      handOvers.length < state.underWay.size ||
+      handOvers.length < state.inProgress.size ||
       !state.shards.every((shard) => roster.isServed(shard));
     const room = this.#pace.capacity(
       handOvers.map(({ id }) => id),

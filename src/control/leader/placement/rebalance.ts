@@ -170,7 +170,7 @@ class PlacementDraft {
         { region: node.region, zone: zoneOf(node), machine: machineOf(node) },
       ]),
     );
-    const moving = movesByShard(state.underWay);
+    const moving = movesByShard(state.inProgress);
     this.#placements = state.shards.map((shard) => placementAfter(shard, moving.get(shard.id)));
     for (const shard of state.shards) {
       const { holders = [], primary } = this.#placements[shard.id] ?? {};

@@ -55,7 +55,7 @@ export class ReplicaRepair {
   ): readonly { readonly to: NodeId; readonly message: DropRequest }[] {
     this.#isHandingOver = isHandingOver;
     this.#sites = sitesOf(cluster.state, absent.lost);
-    this.#moves = movesByShard(cluster.state.underWay);
+    this.#moves = movesByShard(cluster.state.inProgress);
     const changes = [
       ...this.#joins(cluster, proposals, absent),
       ...this.#drops(cluster, proposals, absent),
@@ -299,7 +299,7 @@ function isStranded(shard: Shard, { state, roster }: LeaderView): boolean {
   if (shard.primary === undefined) return false;
   if (state.nodes.get(shard.primary.node)?.state !== "DRAINING") return false;
   // A drain moves its replicas one by one; only a node that is about to exit cannot wait for that.
-  const isDrained = drainOf(state.underWay, shard.primary.node) !== undefined;
+  const isDrained = drainOf(state.inProgress, shard.primary.node) !== undefined;
   if (isDrained && !roster.isLeaving(shard.primary)) return false;
   const successors = new Set(roster.active.map(({ record }) => record.id));
   return !replicasOf(shard).some(({ node }) => successors.has(node));

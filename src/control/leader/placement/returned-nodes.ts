@@ -81,5 +81,5 @@ export function isQuiet({ state, roster, slow }: LeaderView, proposals: Proposal
     shard.pendingOp === undefined &&
     (slow.has(shard.id) || (shard.joining.length === 0 && shard.inSync.length >= replicaCount)) &&
     !proposals.isShardBusy(shard.id);
-  return state.underWay.size === 0 && state.shards.every(isWhole);
+  return state.inProgress.size === 0 && state.shards.every(isWhole);
 }

@@ -113,7 +113,7 @@ export class FollowerPlan {
     const slow = [...this.#spareSince].filter(([, at]) => time.hasPassed(after(at, slowMs)));
     const room = this.#pace.capacity([...this.#spareSince.keys()], cluster);
     // Moves of replicas come first.
-    if (state.underWay.size > 0 || slow.length > 0 || proposals.isTopicBusy(topic)) return;
+    if (state.inProgress.size > 0 || slow.length > 0 || proposals.isTopicBusy(topic)) return;
     const added: AddedFollower[] = [];
     for (const region of regions) {
       if (added.length >= room) break;

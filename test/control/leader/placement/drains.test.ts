@@ -74,8 +74,8 @@ describe("a move whose source replica cannot be dropped yet", () => {
     expect(items.length).toBeGreaterThan(0);
     world.commit({ kind: "begin-moves", items, together: true, parent: 0, reason: "test" });
     world.node("n3").alive = false;
-    world.run(60_000, () => world.state.underWay.size === 0);
-    expect([...world.state.underWay.values()]).toEqual([]);
+    world.run(60_000, () => world.state.inProgress.size === 0);
+    expect([...world.state.inProgress.values()]).toEqual([]);
   });
 
   it("returns shards to a recovered node although another node is full", () => {
@@ -85,7 +85,7 @@ describe("a move whose source replica cannot be dropped yet", () => {
     const isFullyReplicated = (): boolean => {
       catchUpExcept(world, "n4", all);
       const isShort = world.state.shards.some(({ inSync }) => inSync.length < 3);
-      return !isShort && world.state.underWay.size === 0;
+      return !isShort && world.state.inProgress.size === 0;
     };
     world.node("n3").alive = false;
     world.run(40_000, () => isFullyReplicated() && false);

@@ -31,8 +31,8 @@ function setBalance(world: World, autoBalance: boolean): void {
 
 function settle(world: World): void {
   world.run(longMs, () => {
-    const { nodes, underWay } = world.state;
-    return underWay.size === 0 && [...nodes.values()].every(({ isNewcomer }) => !isNewcomer);
+    const { nodes, inProgress } = world.state;
+    return inProgress.size === 0 && [...nodes.values()].every(({ isNewcomer }) => !isNewcomer);
   });
 }
 
@@ -42,7 +42,7 @@ function moveManually(world: World, shard: Shard, from: string): string {
   const items = [{ shard: shard.id, from: world.member(from), to: world.member(to) }];
   const command: Command = { kind: "begin-moves", items, together: false, parent: 0, reason: "" };
   expect(world.commit(command).ok).toBe(true);
-  world.run(longMs, () => world.state.underWay.size === 0);
+  world.run(longMs, () => world.state.inProgress.size === 0);
   return to;
 }
 
@@ -103,8 +103,8 @@ it("splits nothing for nodes that join while auto_split is off", () => {
 it("rebalances without the splits that an operator cancelled", () => {
   const world = cluster({ shards: 16 });
   for (const name of ["n4", "n5"]) world.start(name);
-  world.run(longMs, () => world.state.underWay.size > 0);
-  for (const { id } of [...world.state.underWay.values()]) {
+  world.run(longMs, () => world.state.inProgress.size > 0);
+  for (const { id } of [...world.state.inProgress.values()]) {
     world.commit({ kind: "cancel-operation", id, reason: "not now" });
   }
   settle(world);
@@ -203,7 +203,7 @@ it("does not restart a cancelled operation, even under a new leader", () => {
   const world = cluster();
   world.start("n4");
   world.run(longMs, () => replicasOn(world, "n4") > 1);
-  const [{ id = 0 } = {}] = [...world.state.underWay.values()];
+  const [{ id = 0 } = {}] = [...world.state.inProgress.values()];
   expect(world.commit({ kind: "cancel-operation", id, reason: "not now" }).ok).toBe(true);
   world.run(3000);
   const replicas = replicasOn(world, "n4");
