@@ -102,7 +102,6 @@ describe.skipIf(isMissing)("the examples", () => {
   async function runCommand({ line, output }: ShellCommand, env: NodeJS.ProcessEnv): Promise<void> {
     // Installing, starting and the fault suite have their own tests.
     if (/\bnpm /.test(line)) return;
-    if (line.startsWith("grpcurl") && spawnSync("grpcurl", ["-version"]).error) return;
     expect(line).toMatch(/^(grpcurl|npx cachectl|npx holdfast|redis-cli -p|psql \$DATABASE_URL) /);
     const command = line
       .replace("npx cachectl", `"${process.execPath}" "${programs.cachectl}" --timeout 60s`)
@@ -132,16 +131,20 @@ describe.skipIf(isMissing)("the examples", () => {
     expect(worker.exitCode, log).toBeNull();
   }
 
-  it.each(pages)("of %s work", async (page) => {
+  it.for(pages)("of %s work", async (page, { skip }) => {
     const name = basename(page, ".md");
     const blocks = codeBlocks(withTestPorts(readFileSync(join(home, page), "utf8")));
     const snippets = blocks.filter(({ language }) => language === "ts" || language === "js");
     expect(blocks).not.toEqual([]);
+    if (blocks.some(({ code }) => code.includes("$ grpcurl "))) {
+      skip(spawnSync("grpcurl", ["-version"]).error !== undefined, "grpcurl is not installed");
+    }
     if (blocks.some(({ language }) => language === "sql")) {
       await postgres.sql(`CREATE DATABASE "${name}"`);
     }
     const env = {
       PATH: process.env["PATH"],
+      NODE_COMPILE_CACHE: process.env["NODE_COMPILE_CACHE"],
       HOME: redis.folder,
       HOLDFAST_ENDPOINTS: cluster().endpoints.join(),
       DATABASE_URL: postgres.url.replace(/postgres$/, name),
