@@ -8,6 +8,7 @@
 import { availableParallelism } from "node:os";
 import { configDefaults, defineConfig } from "vitest/config";
 import { BaseSequencer, type TestSpecification } from "vitest/node";
+import { importTypeScript, optimizeLate } from "./test/support/node-options.js";
 
 /** Files that pass however little of a processor they get. All others wait. */
 const computingFiles = [
@@ -73,10 +74,13 @@ const shared = {
   setupFiles: "test/between-files.ts",
   testTimeout: 600_000,
   hookTimeout: 600_000,
+  // Node.js itself imports the files: see test/support/typescript-hooks.mjs.
+  experimental: { viteModuleRunner: false, nodeLoader: false },
 } as const;
 
 /** The simulated world makes much garbage that dies young. */
 const engineOptions = ["--max-semi-space-size=32"];
+const execArgv = [...engineOptions, optimizeLate, ...importTypeScript];
 
 const longestFiles =
   /\/test\/(?:integration\/|compat\/stores|server\/local-cluster|simulation\/(?:live-|swarm|directed))/;
@@ -102,14 +106,12 @@ export default defineConfig(({ mode }) => {
   const waiting = {
     ...shared,
     ...filesOf("waiting", ["test/**/*.test.ts"], computingFiles),
-    execArgv: engineOptions,
+    execArgv,
   };
   const computing = {
     ...shared,
     ...filesOf("computing", computingFiles, []),
-    // Node.js itself imports these files: Vite would make every use of an import a getter's call.
-    experimental: { viteModuleRunner: false, nodeLoader: false },
-    execArgv: [...engineOptions, "--import", "tsx"],
+    execArgv,
   };
   return {
     test: {
@@ -118,6 +120,8 @@ export default defineConfig(({ mode }) => {
       maxWorkers: (mode === "long" ? 1 : 2) * availableParallelism(),
       sequence: { sequencer: WaitingFirst },
       teardownTimeout: 60_000,
+      // On Node.js 20, Vitest fails its own record of an import that ends together with a file.
+      onUnhandledError: ({ message }) => !/rpc while "ensureModuleGraphEntry"/.test(message),
     },
   };
 });

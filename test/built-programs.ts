@@ -1,9 +1,11 @@
 // Runs the programs in dist/ as child processes and captures their output. Tests thus run what `npm
 // start` runs, without compiling TypeScript at startup.
+
 import { type ChildProcess, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
 import { home } from "./house/scratch.js";
+import { optimizeLate } from "./support/node-options.js";
 
 /** The programs, as arguments to `node`. */
 export const programs = {
@@ -38,7 +40,9 @@ export function build(): void {
 /** Runs a program. The launcher leads a process group, like a shell's job. */
 export function launch(program: string, args: readonly string[], folder = home): Said {
   build();
-  const child = spawn(process.execPath, [program, ...args], {
+  // Any V8 option would invalidate the code cache of cachectl.
+  const options = program === programs.cachectl ? [] : [optimizeLate];
+  const child = spawn(process.execPath, [...options, program, ...args], {
     cwd: folder,
     stdio: ["ignore", "pipe", "pipe"],
     env: { ...process.env, NO_COLOR: "1", FORCE_COLOR: undefined },

@@ -4,6 +4,7 @@
 import { type ChildProcess, fork } from "node:child_process";
 import { availableParallelism } from "node:os";
 import { RingBuffer } from "../../src/base/ring-buffer.js";
+import { optimizeLate } from "../../test/support/node-options.js";
 import type { CheckCounts } from "../invariants/violation.js";
 import { noAvailability } from "../scenarios/availability.js";
 import { noCoverage } from "../scenarios/coverage.js";
@@ -100,7 +101,7 @@ async function work(queue: OrderedQueue, seedMsMax: number): Promise<void> {
 /** Starts a process and waits until it is ready. */
 async function start(): Promise<ChildProcess> {
   const child = fork(await workerProgram(), {
-    execArgv: [...engineOptions],
+    execArgv: [...engineOptions, optimizeLate],
     // Standard output belongs to the caller of the pool.
     stdio: ["ignore", "ignore", "inherit", "ipc"],
   });

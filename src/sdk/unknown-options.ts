@@ -8,7 +8,8 @@ export type Names<Options> = { readonly [Name in keyof Required<Options>]: true 
 const secondMs = 1000;
 /** The maximum number of distinct warnings. Each is emitted once. */
 const warningsMax = 100;
-const warned = new Set<string>();
+/** The warnings emitted so far. Tests clear it. */
+export const warned: Set<string> = new Set();
 
 /** Warns about options passed to a method that are not among the known ones. */
 export function warnUnknownOptions(method: string, options: object | null, names: object): void {

@@ -1,5 +1,5 @@
 // The namespace client's argument checks and its state between calls: near cache and sessions.
-import { createRequire } from "node:module";
+
 import { inspect } from "node:util";
 import { expect, it, vi } from "vitest";
 import { sequence, slot } from "../../src/model/ids.js";
@@ -7,6 +7,7 @@ import { SessionToken } from "../../src/model/session-token.js";
 import { slotCount } from "../../src/model/slot.js";
 import { type CacheError, connect, json, type Session, text } from "../../src/sdk/index.js";
 import { FakeCache } from "../../src/sdk/testing.js";
+import { warned } from "../../src/sdk/unknown-options.js";
 import { eventually } from "../eventually.js";
 import { startOneNode } from "../server/one-node.js";
 
@@ -48,22 +49,16 @@ it("rejects a string in place of a list or options", async () => {
 
 it("warns once of options that it ignores, and of seconds given as milliseconds", async () => {
   // Another test of this process may have been warned already.
-  vi.resetModules();
-  // Later files load the interpreter of scripts again, and Lua would keep the limits of the old
-  // one.
-  const { cache } = createRequire(import.meta.url);
-  for (const file of Object.keys(cache)) if (file.includes("fengari")) delete cache[file];
-  const fresh = await import("../../src/sdk/index.js");
-  const testing = await import("../../src/sdk/testing.js");
+  warned.clear();
   const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => undefined);
-  const items = new testing.FakeCache().namespace("default", { codec: text });
+  const items = new FakeCache().namespace("default", { codec: text });
   for (let calls = 0; calls < 3; calls++) {
     await items.set("k", "v", { EX: 60 } as object);
     await items.set("k", "v", { ttl: 60 });
     await items.set("k", "v", { ttl: "60ms" });
     await items.getOrLoad("k", () => "v", { ttl: 5000, staleTtl: 1 } as object);
   }
-  const closed = await fresh.connect({ endpoint: "h:1", endpoints: [] } as object).catch(String);
+  const closed = await connect({ endpoint: "h:1", endpoints: [] } as object).catch(String);
   const texts = warn.mock.calls.map(([message]) => String(message));
   warn.mockRestore();
   expect(closed).toMatch(/at least one host:port/);

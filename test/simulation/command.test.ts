@@ -1,4 +1,5 @@
 // The fault suite's command line: options, error messages, JSON output and exit codes.
+
 import { execFile } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -10,15 +11,16 @@ import { noAvailability } from "../../jepsen-like/scenarios/availability.js";
 import { noCoverage } from "../../jepsen-like/scenarios/coverage.js";
 import { faultNames } from "../../jepsen-like/scenarios/faults.js";
 import type { SeedReport } from "../../jepsen-like/scenarios/run-seed.js";
+import { importTypeScript, optimizeLate } from "../support/node-options.js";
 
 const folder = mkdtempSync(join(tmpdir(), "chaos-"));
 afterAll(() => rmSync(folder, { recursive: true }));
 
 type Ended = { readonly code: number; readonly stdout: string; readonly stderr: string };
 
-/** Runs the command as `npm run chaos` does. */
+/** Runs the program of `npm run chaos`. */
 function chaos(...args: readonly string[]): Promise<Ended> {
-  const program = ["--import", "tsx", "jepsen-like/run.ts", ...args];
+  const program = [optimizeLate, ...importTypeScript, "jepsen-like/run.ts", ...args];
   return new Promise((resolve) => {
     execFile(process.execPath, program, (error, stdout, stderr) => {
       resolve({ code: error === null ? 0 : Number(error.code), stdout, stderr });

@@ -1,6 +1,7 @@
 // Random reads and writes through each ORM, with and without the cache, from two processes that
 // differ in time zone, type parsers, Prisma extensions and near cache. One of two unlisted standbys
 // lags, and the worker restarts. For a longer run, set QUERY_SEEDS=2,3,4.
+
 import { type ChildProcess, fork } from "node:child_process";
 import { once } from "node:events";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
@@ -8,6 +9,7 @@ import { behindReason } from "../../../src/adapters/query/query-load.js";
 import { Random } from "../../../src/base/random.js";
 import { eventually } from "../../eventually.js";
 import { noPostgres, type OwnPostgres, postgresPrograms } from "../../origin/own-postgres.js";
+import { importTypeScript, optimizeLate } from "../../support/node-options.js";
 import { prismaTables } from "../prisma-queries.js";
 import type { Request, Response, Setup } from "./orm-process.js";
 import { QueryScene } from "./query-fixture.js";
@@ -33,7 +35,10 @@ describe.skipIf(isMissing)("cached results equal uncached ones in two processes"
     const urls = { primary: scene.postgres.url, current: current.url, lagging: lagging.url };
     for (const zone of ["UTC", "Asia/Tokyo"]) {
       const setup: Setup = { cache: scene.node.address, urls, isCustomized: zone !== "UTC" };
-      const options = { execArgv: ["--import", "tsx"], env: { ...process.env, TZ: zone } };
+      const options = {
+        execArgv: [optimizeLate, ...importTypeScript],
+        env: { ...process.env, TZ: zone },
+      };
       const app = fork(
         new URL("orm-process.ts", import.meta.url),
         [JSON.stringify(setup)],

@@ -1,9 +1,11 @@
 // A cluster whose nodes run different releases on their own data directories, each replaced by
 // another release at any time.
+
 import { cpSync } from "node:fs";
 import { CacheClient, type ClusterStatus } from "../../../src/sdk/index.js";
 import { untilHealthy, untilStatus } from "../../support/cluster-health.js";
 import { ClusterLauncher } from "../../support/cluster-launcher.js";
+import { optimizeLate } from "../../support/node-options.js";
 import { PortBlock } from "../../support/port-block.js";
 
 /** For nodes whose items matter. */
@@ -62,6 +64,7 @@ export class MixedCluster implements AsyncDisposable {
       const redisProxy = hasRedis ? `127.0.0.1:${ports.base + 150 + at}` : undefined;
       return { shards, leaseMs, redisProxy };
     });
+    for (const program of launcher.programs) program.execArgv = [optimizeLate];
     launcher.start();
     return new MixedCluster(launcher, ports);
   }
