@@ -13,7 +13,7 @@ import { FrameWriter } from "../wire/frame-writer.js";
 import { ResultFrame } from "../wire/reply-frames.js";
 import type { Cache } from "./cache-client.js";
 import type { Attempt } from "./call/attempt.js";
-import { unbegunError, unreadableError } from "./call/call-failure.js";
+import { abortedBeforeStartError, unreadableError } from "./call/call-failure.js";
 import { InFlightWrites } from "./call/in-flight-writes.js";
 import { NodeHealth } from "./call/node-health.js";
 import { alwaysReachable } from "./call/reachability.js";
@@ -217,7 +217,7 @@ export class FakeCache implements Cache {
     options: InvalidateOptions,
   ): Promise<Receipt> {
     checkInvalidateOptions(options);
-    if (options.signal?.aborted) throw unbegunError(options.signal);
+    if (options.signal?.aborted) throw abortedBeforeStartError(options.signal);
     this.#requireAvailable();
     const sequence = this.#store.invalidate(namespace, targets, options.soft);
     this.#wake();

@@ -4,7 +4,7 @@ import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import { IdentitySource } from "../../src/model/identity-source.js";
 import { clientId } from "../../src/model/ids.js";
 import type { Attempt } from "../../src/sdk/call/attempt.js";
-import { silentError, unsentError } from "../../src/sdk/call/call-failure.js";
+import { noResponseError, unsentError } from "../../src/sdk/call/call-failure.js";
 import type { ChannelPool } from "../../src/sdk/call/channel-pool.js";
 import { NodeHealth } from "../../src/sdk/call/node-health.js";
 import { ClusterReachability } from "../../src/sdk/call/reachability.js";
@@ -167,12 +167,12 @@ it("does not treat one silent node or a refusal as an outage", async () => {
   const startedAt = now();
   await vi.advanceTimersByTimeAsync(3000);
   health.answered("b:1", now());
-  reachability.failed(startedAt, silentError("a:1 did not answer"));
+  reachability.failed(startedAt, noResponseError("a:1 did not answer"));
   expect(reachability.isDown).toBe(false);
   await vi.advanceTimersByTimeAsync(3000);
   reachability.failed(now() - 2000, new Error("the caller's own"));
   expect(reachability.isDown).toBe(false);
-  reachability.failed(now() - 2000, silentError("a:1 did not answer"));
+  reachability.failed(now() - 2000, noResponseError("a:1 did not answer"));
   expect(reachability.isDown).toBe(true);
 });
 

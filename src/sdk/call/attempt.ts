@@ -18,7 +18,7 @@ export type AttemptOwner = {
   failed(attempt: Attempt, error: CacheError): void;
   /** The attempt timed out. It stays open, since a response may still arrive. */
   overdue(attempt: Attempt): void;
-  /** Whether the shard has moved since the routing. A silent node then means nothing. */
+  /** Whether the shard has moved since routing, in which case a timeout is not a node failure. */
   isOvertaken(attempt: Attempt): boolean;
   /** Whether no response can be expected, although the attempt has not timed out yet. */
   isUnreachable?(attempt: Attempt): boolean;
@@ -34,7 +34,7 @@ export type Destination = {
   readonly settled: boolean;
 };
 
-/** A row in the table of a node's stream. Hot path: bench:sdk. */
+/** An entry in a stream's table of in-flight requests. Hot path: bench:sdk. */
 export class Attempt {
   declare readonly owner: AttemptOwner;
   declare readonly operation: Operation;
@@ -46,7 +46,7 @@ export class Attempt {
   declare tag: number;
   /** Whether the operation was sent before, in another attempt. */
   declare isRepetition: boolean;
-  /** Whether the node has accepted it and keeps the caller waiting. */
+  /** Whether the node has accepted the request and is blocking on it. */
   declare isParked: boolean;
   /** Its position among all attempts written to the stream. */
   declare ticket: number;

@@ -131,7 +131,7 @@ export function lateError(address: string): CacheError {
   );
 }
 
-export function silentError(message: string): CacheError {
+export function noResponseError(message: string): CacheError {
   return plain("INDETERMINATE", "silent", message);
 }
 
@@ -141,7 +141,7 @@ export function abortedError(signal: AbortSignal): CacheError {
 }
 
 /** The caller had aborted the operation before it began. */
-export function unbegunError(signal: AbortSignal): CacheError {
+export function abortedBeforeStartError(signal: AbortSignal): CacheError {
   const text = "aborted by the caller before it was sent";
   return new CacheError("DEADLINE_EXCEEDED", text, { cause: signal.reason });
 }

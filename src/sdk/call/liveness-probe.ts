@@ -30,7 +30,7 @@ export class LivenessProbe implements AttemptOwner {
   }
 
   /** Whether a probe is in flight. */
-  get isAsked(): boolean {
+  get isPending(): boolean {
     return this.#requested;
   }
 
@@ -40,7 +40,7 @@ export class LivenessProbe implements AttemptOwner {
   }
 
   /** Creates the probe attempt, which the caller must send immediately. */
-  ask(now: number): Attempt {
+  createAttempt(now: number): Attempt {
     this.#requested = true;
     const route = { address: this.#address, epoch: 0, settled: true };
     return new Attempt(this, emptyOperation, route, now, now + this.#timeoutMs);

@@ -2,7 +2,7 @@
 // broken link, the client's own region during a partition, or the router's choice.
 
 import { epoch } from "../../model/ids.js";
-import type { FailedTry, Route, Router } from "../map/router.js";
+import type { FailedAttempt, Route, Router } from "../map/router.js";
 import type { Detours } from "./detours.js";
 import type { NodeStreams } from "./node-streams.js";
 import type { Operation } from "./operation.js";
@@ -17,15 +17,15 @@ export type RouteParts = {
 
 /** Routing information from an operation's earlier attempts. */
 export type RouteHistory = {
-  readonly tried: readonly FailedTry[];
+  readonly tried: readonly FailedAttempt[];
   /** Where the latest attempt went. */
   readonly lastAddress: string | undefined;
   /** Whether the last node tried reported that it is partitioned. */
-  readonly isCutOffThere: boolean;
+  readonly wasPartitioned: boolean;
 };
 
 /** The history of a first attempt. */
-export const noHistory: RouteHistory = { tried: [], lastAddress: undefined, isCutOffThere: false };
+export const noHistory: RouteHistory = { tried: [], lastAddress: undefined, wasPartitioned: false };
 
 export function nextRoute(
   parts: RouteParts,
@@ -76,7 +76,7 @@ function replicaRoute(
 /** While the region is partitioned, its own nodes are the first to notice the recovery. */
 function entryOf({ reachability }: RouteParts, history: RouteHistory): string | undefined {
   // After a partitioned local node, try another local one: remote nodes may not respond.
-  if (history.isCutOffThere) return reachability.undecided ?? reachability.entry;
+  if (history.wasPartitioned) return reachability.undecided ?? reachability.entry;
   const address = reachability.entry;
   if (address === undefined || history.lastAddress !== address) return address;
   // The entry node did not respond either. Timeouts at other nodes say nothing about it.

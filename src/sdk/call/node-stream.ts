@@ -43,19 +43,19 @@ export type NodeStreamParts = {
 
 /** Milliseconds between checks for overdue attempts. */
 export const sweepMs = 20;
-/** The limit on unanswered operations until the node has announced its own. */
+/** The limit on in-flight operations until the node has announced its own. */
 const firstWindow = 4096;
 /**
  * The initial in-flight limit. It grows by one for each response within `quickMs`, and shrinks by
  * one for each slower than `slowMs`, so that a busy or just started node is not overloaded.
  */
-const firstPace = 512;
-const minPace = 64;
+const initialLimit = 512;
+const limitMin = 64;
 const quickMs = 100;
 const slowMs = 250;
 /** However slow a node or its link is, this many operations may be in flight to it. */
-const lineMin = 4;
-/** Operations that wait here for this many milliseconds are reported to the node as often. */
+const unreadMin = 4;
+/** The queueing delay that is reported to the node, and the interval between reports. */
 const reportMs = 250;
 /** Operations that may queue in this process for one node. */
 const backlogMax = 65_536;
@@ -69,21 +69,20 @@ const frameBytesMax = 16 * 1024;
 /** The decay per turn of the peak number of operations in flight. */
 const peakDecay = 0.98;
 /**
- * Bytes per millisecond that even a slow link carries. An attempt gets additional time for its own
- * bytes and for all unanswered bytes before it.
+ * The assumed minimum bandwidth. An attempt's timeout is extended for its own bytes and for all
+ * in-flight bytes ahead of it.
  */
 const bytesPerMs = 8 * 1024;
 /**
- * Bytes that may wait for the connection to take them. This bounds the memory that a node costs if
- * it stops reading. Later operations are not encoded yet, since that would keep this process from
- * reading responses, and their time has not started.
+ * The send buffer limit, which bounds memory usage if a node stops reading. Later operations are
+ * not encoded yet, since that would delay reading responses, and their timeouts have not started.
  */
 const unsentBytesMax = 4 * 1024 * 1024;
 /** Frame writers kept for reuse. */
 const spareFramesMax = 8;
 /**
- * A node that has responded within this many milliseconds counts as active. After a longer silence,
- * the client sends a presence check if callers are waiting there for each other's loads.
+ * A node that has responded within this many milliseconds counts as active. After that, the client
+ * sends a liveness probe if requests are blocked there on other callers' loads.
  */
 const progressMs = 400;
 /**
@@ -109,7 +108,7 @@ export class NodeStream {
     trace: undefined,
   };
   #stream: FrameStream | undefined;
-  /** Bytes that the current stream has not taken yet. */
+  /** Bytes in the send buffer. */
   #unsent = { bytes: 0 };
   /** The frame being written, and the number of operations in it. */
   #frame = new FrameWriter();
@@ -126,12 +125,12 @@ export class NodeStream {
   #open = 0;
   /** Bytes of the unanswered attempts. */
   #openBytes = 0;
-  /** Operations beyond what the node accepts now. */
+  /** Operations that exceed the node's current window. */
   readonly #backlog = new RingBuffer<Attempt>();
   #window = firstWindow;
-  #pace = firstPace;
-  /** Limits the attempts that the node has not reached. Those that it holds do not count. */
-  #line = new DelayWindow(lineMin);
+  #inFlightLimit = initialLimit;
+  /** Limits the attempts that the node has not read yet. Blocked requests do not count. */
+  #unreadWindow = new DelayWindow(unreadMin);
   readonly #shedder = new LoadShedder();
   #sweptAt = Number.NEGATIVE_INFINITY;
   #sweptBeforeAt = Number.NEGATIVE_INFINITY;
@@ -154,12 +153,12 @@ export class NodeStream {
   /** When the connection last accepted data. */
   #takenAt = Number.NEGATIVE_INFINITY;
   #node = "";
-  readonly #presence: LivenessProbe;
+  readonly #liveness: LivenessProbe;
 
   constructor(address: string, parts: NodeStreamParts) {
     this.#address = address;
     this.#parts = parts;
-    this.#presence = new LivenessProbe(address, parts.tryTimeoutMs);
+    this.#liveness = new LivenessProbe(address, parts.tryTimeoutMs);
   }
 
   get idle(): boolean {
@@ -176,7 +175,7 @@ export class NodeStream {
     try {
       if (this.#stream === undefined) this.#connect();
     } catch {
-      // The first operation meets the same error.
+      // The first operation will report the same error.
     }
   }
 
@@ -190,27 +189,27 @@ export class NodeStream {
   /** Sends an attempt together with the others of this turn. */
   submit(attempt: Attempt): void {
     const isNext = this.#backlog.length === 0 && this.#hasRoom();
-    const isFirst = goesFirst(attempt) && this.#open < this.#window;
+    const isFirst = skipsQueue(attempt) && this.#open < this.#window;
     if (isNext || isFirst) this.#write(attempt);
     else if (this.#backlog.length < backlogMax) {
       this.#backlog.push(attempt);
-      this.#requestRoom();
+      this.#probeIfBlocked();
     } else {
-      this.#errors.full ??= tooMany();
+      this.#errors.full ??= backlogFullError();
       attempt.owner.failed(attempt, this.#errors.full);
     }
   }
 
   /**
-   * Sends a presence check if waiting callers fill the window. Its response shows that the node has
-   * accepted everything written before, so that those operations no longer count.
+   * Sends a liveness probe if blocked requests fill the window. Its response shows that the node
+   * has accepted everything written before, so that those operations no longer count.
    */
-  #requestRoom(): void {
-    if (!this.#waiting.anyUntaken || this.#presence.isAsked) return;
-    this.#write(this.#presence.ask(this.#parts.turn.now()));
+  #probeIfBlocked(): void {
+    if (!this.#waiting.hasUnaccepted || this.#liveness.isPending) return;
+    this.#write(this.#liveness.createAttempt(this.#parts.turn.now()));
   }
 
-  /** The caller has left, so the node need not send a full response. */
+  /** Cancels an abandoned attempt, so that the node need not send a full response. */
   cancel(attempt: Attempt): void {
     if (attempt.tag < 0 || this.#attempts[attempt.tag] !== attempt) return;
     const operation = cache.v1.SessionOperation.encode({ cancel: attempt.tag });
@@ -224,12 +223,12 @@ export class NodeStream {
     this.#errors = {};
     for (const attempt of this.#attempts)
       if (attempt !== undefined) this.#checkAttempt(attempt, now);
-    this.#sortBacklog(now);
+    this.#pruneBacklog(now);
     this.#reportQueue(now);
     // The window may be full of operations that the node holds, which only a later response shows.
     const isBlocked =
-      this.#backlog.length > 0 && this.#isLineFull() && this.#answeredAt <= this.#sweptAt;
-    if (isBlocked && !this.#presence.isAsked) this.#write(this.#presence.ask(now));
+      this.#backlog.length > 0 && this.#isUnreadFull() && this.#answeredAt <= this.#sweptAt;
+    if (isBlocked && !this.#liveness.isPending) this.#write(this.#liveness.createAttempt(now));
     this.#sweptBeforeAt = this.#sweptAt;
     this.#sweptAt = now;
     const all = this.#probes <= 0;
@@ -240,7 +239,7 @@ export class NodeStream {
   #reportQueue(now: number): void {
     if (now - this.#reportedAt < reportMs || this.#stream === undefined) return;
     const waitedMs = now - (this.#backlog.at(0)?.startedAt ?? now);
-    if ((waitedMs < reportMs && !this.#hasShed) || !this.#isMoving(now)) return;
+    if ((waitedMs < reportMs && !this.#hasShed) || !this.#isProgressing(now)) return;
     this.#frame.uint(0x20, Math.ceil(waitedMs));
     if (this.#hasShed) this.#frame.uint(0x28, 1);
     this.#reportedAt = now;
@@ -251,7 +250,7 @@ export class NodeStream {
   /**
    * Sends queued operations elsewhere if the node is unresponsive, and drops finished or late ones.
    */
-  #sortBacklog(now: number): void {
+  #pruneBacklog(now: number): void {
     // A connection that is sending large items is active even without responses.
     const isSilent = Math.min(this.#silentMs(now), now - this.#takenAt) >= this.#progressMs();
     for (let left = this.#backlog.length; left > 0; left--) {
@@ -274,7 +273,7 @@ export class NodeStream {
   #dropsStale(attempt: Attempt, now: number, isSilent: boolean): boolean {
     const { owner } = attempt;
     if (now >= owner.deadline) {
-      if (this.#isMoving(now)) this.#shedder.missed(attempt.timeoutMs, now);
+      if (this.#isProgressing(now)) this.#shedder.missed(attempt.timeoutMs, now);
       this.#errors.late ??= lateError(this.#address);
       owner.failed(attempt, this.#errors.late);
       return true;
@@ -313,19 +312,19 @@ export class NodeStream {
       // Callers with a deadline shorter than one attempt also reveal an unresponsive node.
       const isSilent = attempt.route.settled && this.#silentMs(now) >= this.#parts.tryTimeoutMs;
       if (isSilent) this.#parts.health.silent(this.#address, attempt.startedAt, now);
-      if (this.#isInLine(attempt, now)) this.#shedder.missed(attempt.timeoutMs, now);
+      if (this.#isQueuedAtNode(attempt, now)) this.#shedder.missed(attempt.timeoutMs, now);
       owner.expired(this.#address);
     } else if (attempt.overdueAt < never && owner.isUnreachable?.(attempt)) {
       attempt.overdueAt = never;
       owner.overdue(attempt);
     } else if (now >= attempt.overdueAt) {
-      if (this.#isInLine(attempt, now)) {
+      if (this.#isQueuedAtNode(attempt, now)) {
         attempt.overdueAt = now + progressMs;
         return;
       }
       if (!owner.isOvertaken(attempt) && this.#probes-- <= 0) return;
       attempt.overdueAt = never;
-      // A node that forwards, or waits for a takeover, has a good reason to be silent.
+      // A delay is expected if the node forwards the request or waits for a failover.
       if (attempt.route.settled) this.#parts.health.silent(this.#address, attempt.startedAt, now);
       owner.overdue(attempt);
     } else if (attempt.operation.waitMs !== undefined && attempt.overdueAt < never) {
@@ -333,15 +332,15 @@ export class NodeStream {
     }
   }
 
-  /** Judges an attempt whose caller may be kept waiting: silence alone means nothing. */
+  /** Checks a blocking attempt, for which a missing response does not imply a failure. */
   #checkWaiting(attempt: Attempt, now: number): void {
     const { owner, startedAt } = attempt;
-    const presence = this.#presence;
-    if (owner.isOvertaken(attempt) || (presence.isSuspect && this.#probes-- > 0)) {
+    const liveness = this.#liveness;
+    if (owner.isOvertaken(attempt) || (liveness.isSuspect && this.#probes-- > 0)) {
       attempt.overdueAt = never;
       owner.overdue(attempt);
-    } else if (!presence.isAsked && now - Math.max(this.#answeredAt, startedAt) > progressMs) {
-      this.#write(presence.ask(now));
+    } else if (!liveness.isPending && now - Math.max(this.#answeredAt, startedAt) > progressMs) {
+      this.#write(liveness.createAttempt(now));
     }
   }
 
@@ -349,15 +348,15 @@ export class NodeStream {
    * Whether this attempt is merely queued: the node responds, but not yet to anything written
    * later. Retrying elsewhere would only add load to both nodes.
    */
-  #isInLine({ ticket }: Attempt, now: number): boolean {
-    return ticket > this.#reached && this.#isMoving(now);
+  #isQueuedAtNode({ ticket }: Attempt, now: number): boolean {
+    return ticket > this.#reached && this.#isProgressing(now);
   }
 
-  #isMoving(now: number): boolean {
+  #isProgressing(now: number): boolean {
     return now - this.#answeredAt < this.#progressMs();
   }
 
-  /** Milliseconds without progress after which a node is silent; more if it has much to read. */
+  /** The timeout without progress, which grows with the bytes in flight. */
   #progressMs(): number {
     return progressMs + this.#openBytes / bytesPerMs;
   }
@@ -367,7 +366,7 @@ export class NodeStream {
     const { owner } = attempt;
     const fields = this.#fields;
     fields.tag = tag;
-    // The presence check has no deadline, and sends none.
+    // The liveness probe has no deadline, and sends none.
     fields.deadlineMs = Math.max(1, Math.ceil(owner.deadline - attempt.startedAt) | 0);
     fields.epoch = attempt.epoch;
     fields.ackedUpTo = this.#parts.ackedUpTo();
@@ -379,7 +378,7 @@ export class NodeStream {
       // The caller's arguments cannot be encoded. Remove the partial operation from the frame.
       this.#frame.cut(before);
       if (tag < this.#attempts.length) this.#freeTags.push(tag);
-      owner.failed(attempt, unwritable(error));
+      owner.failed(attempt, encodingError(error));
       return;
     }
     this.#attempts[tag] = attempt;
@@ -396,8 +395,8 @@ export class NodeStream {
       this.#frameOperations >= this.#flushThreshold || this.#frame.length >= frameBytesMax;
     // While operations come one at a time, waiting for the end of the turn gains nothing. If more
     // follow in this turn after all, they go into a frame of their own.
-    const isLone = this.#open === 1 && this.#peak > 0 && this.#peak < 2;
-    if (isFull || isLone) this.#send();
+    const isSerial = this.#open === 1 && this.#peak > 0 && this.#peak < 2;
+    if (isFull || isSerial) this.#send();
     else this.#sendSoon();
   }
 
@@ -495,13 +494,13 @@ export class NodeStream {
     this.#resume();
   }
 
-  #isLineFull(): boolean {
-    return this.#written - this.#reached >= this.#line.size;
+  #isUnreadFull(): boolean {
+    return this.#written - this.#reached >= this.#unreadWindow.size;
   }
 
   #hasRoom(): boolean {
-    if (this.#isLineFull()) return false;
-    const isPaced = this.#open - this.#waiting.parked >= this.#pace;
+    if (this.#isUnreadFull()) return false;
+    const isPaced = this.#open - this.#waiting.parked >= this.#inFlightLimit;
     return !isPaced && this.#open < this.#window && this.#unsent.bytes < unsentBytesMax;
   }
 
@@ -518,11 +517,11 @@ export class NodeStream {
   }
 
   /** Adapts the limit on operations in flight to how fast the node responds. */
-  #learn({ operation, startedAt }: Attempt, now: number): void {
+  #adjustLimit({ operation, startedAt }: Attempt, now: number): void {
     if (operation.waitMs !== undefined) return;
     const tookMs = now - startedAt;
-    if (tookMs < quickMs) this.#pace = Math.min(this.#window, this.#pace + 1);
-    else if (tookMs > slowMs) this.#pace = Math.max(minPace, this.#pace - 1);
+    if (tookMs < quickMs) this.#inFlightLimit = Math.min(this.#window, this.#inFlightLimit + 1);
+    else if (tookMs > slowMs) this.#inFlightLimit = Math.max(limitMin, this.#inFlightLimit - 1);
   }
 
   /** Writes queued operations while there is room. */
@@ -536,7 +535,7 @@ export class NodeStream {
       next.begin(now);
       this.#write(next);
     }
-    if (this.#backlog.length > 0) this.#requestRoom();
+    if (this.#backlog.length > 0) this.#probeIfBlocked();
   }
 
   /** The node's name in a frame. Leaves the reader at the beginning of the frame. */
@@ -567,11 +566,11 @@ export class NodeStream {
     this.#openBytes -= attempt.bytes;
     this.#waiting.answered(attempt);
     const unreadMs = this.#unreadMs(attempt, now);
-    this.#learn(attempt, now - unreadMs);
+    this.#adjustLimit(attempt, now - unreadMs);
     if (attempt.ticket > this.#reached) {
       const { ticket, ahead, startedAt, timeoutMs } = attempt;
       const msMax = Math.max(quickMs, this.#shedder.waitMsMax(timeoutMs, now));
-      this.#line.passed(ticket - this.#reached, ahead, now - startedAt, msMax, unreadMs);
+      this.#unreadWindow.passed(ticket - this.#reached, ahead, now - startedAt, msMax, unreadMs);
       this.#reached = attempt.ticket;
       this.#waiting.reached(attempt.ticket);
     }
@@ -622,8 +621,8 @@ export class NodeStream {
     this.#open = 0;
     this.#openBytes = 0;
     this.#waiting.clear();
-    this.#pace = firstPace;
-    this.#line = new DelayWindow(lineMin);
+    this.#inFlightLimit = initialLimit;
+    this.#unreadWindow = new DelayWindow(unreadMin);
     this.#reached = this.#written;
     const sent = this.#sent;
     const unsent =
@@ -643,12 +642,12 @@ export class NodeStream {
  * Whether an attempt skips the queue. Repeated writes do, since servers remember their outcomes
  * only for a while. Fills do, since other callers wait for the value.
  */
-function goesFirst({ operation, isRepetition }: Attempt): boolean {
+function skipsQueue({ operation, isRepetition }: Attempt): boolean {
   return operation.kind === "fill" || (isRepetition && operation.requestSeq !== 0);
 }
 
 /** No retry elsewhere: requests to all other nodes go through this process as well. */
-function tooMany(): CacheError {
+function backlogFullError(): CacheError {
   const text = `the client's send queue is full (${backlogMax} operations); reduce concurrency`;
   return new CacheError("OVERLOADED", text);
 }
@@ -660,7 +659,7 @@ function shedError(address: string): CacheError {
 }
 
 /** The error for an argument that the protocol cannot carry. */
-function unwritable(error: unknown): CacheError {
+function encodingError(error: unknown): CacheError {
   if (error instanceof CacheError) return error;
   const reason = error instanceof Error ? error.message : String(error);
   return new CacheError("INVALID_ARGUMENT", reason, { cause: error });

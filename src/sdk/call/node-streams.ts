@@ -29,7 +29,7 @@ export class NodeStreams {
     if (!this.#closed) this.#streamOf(address, address).prepare();
   }
 
-  /** Unanswered operations of this client at a node. */
+  /** The number of in-flight operations at a node. */
   openAt(address: string): number {
     return this.#streams.get(address)?.open ?? 0;
   }
@@ -39,7 +39,7 @@ export class NodeStreams {
     this.#streams.get(address)?.report(cache.v1.NearReads.encode(reads).finish());
   }
 
-  /** Cancels an attempt whose caller has left. */
+  /** Cancels an abandoned attempt. */
   cancel(attempt: Attempt): void {
     this.#streams.get(nameOf(attempt))?.cancel(attempt);
   }
@@ -62,7 +62,7 @@ export class NodeStreams {
   #sweepSoon(): void {
     if (this.#closed) return;
     this.#sweeping = true;
-    // If this process was late itself, responses that have arrived are read first.
+    // After an event loop stall, read the pending responses first.
     setTimeout(() => setImmediate(this.#sweep), sweepMs);
   }
 
@@ -82,6 +82,6 @@ export class NodeStreams {
 
 /** The stream for an attempt. Small operations would wait behind a large one. */
 function nameOf({ address, operation }: Attempt): string {
-  if (operation.isApart) return `${address} apart`;
+  if (operation.hasOwnStream) return `${address} apart`;
   return operation.isLarge ? `${address} large` : address;
 }

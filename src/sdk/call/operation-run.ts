@@ -6,7 +6,7 @@ import { type CallOptions, timeoutOf, whenAborted } from "../call-options.js";
 import type { Route } from "../map/router.js";
 import type { CallSpan } from "../telemetry/telemetry.js";
 import { Attempt, type AttemptOwner } from "./attempt.js";
-import { abortedError, silentError, unbegunError } from "./call-failure.js";
+import { abortedBeforeStartError, abortedError, noResponseError } from "./call-failure.js";
 import type { InFlightWrites } from "./in-flight-writes.js";
 import { nextRoute, noHistory } from "./next-route.js";
 import type { Operation } from "./operation.js";
@@ -65,7 +65,7 @@ export class OperationRun<Result> implements AttemptOwner, Run {
     const { signal } = this.options;
     if (signal !== undefined) this.watchSignal(signal);
     if (this.over) return;
-    if (parts.reachability.isDown) this.troubled().rest();
+    if (parts.reachability.isDown) this.ensureRetries().awaitRecovery();
     else {
       const route = nextRoute(parts, this.operation, noHistory, startedAt);
       parts.streams.submit(this.attempt(route, startedAt, 1));
@@ -100,15 +100,15 @@ export class OperationRun<Result> implements AttemptOwner, Run {
   }
 
   overdue(attempt: Attempt): void {
-    this.troubled().overdue(attempt);
+    this.ensureRetries().overdue(attempt);
   }
 
   failed(attempt: Attempt, failure: CacheError): void {
-    this.troubled().failed(attempt, failure);
+    this.ensureRetries().failed(attempt, failure);
   }
 
   expired(address: string): void {
-    this.fail(silentError(`${address} did not respond in time`));
+    this.fail(noResponseError(`${address} did not respond in time`));
   }
 
   isOvertaken({ epoch: routedBy, overdueAt }: Attempt): boolean {
@@ -127,20 +127,20 @@ export class OperationRun<Result> implements AttemptOwner, Run {
 
   fail(failure: CacheError): void {
     if (this.over) return;
-    const retries = this.troubled();
+    const retries = this.ensureRetries();
     this.end();
     this.parts.reachability.failed(this.startedAt, failure);
     this.reject(retries.finalError(failure));
   }
 
-  private troubled(): Retries {
+  private ensureRetries(): Retries {
     this.retries ??= new Retries(this);
     return this.retries;
   }
 
   private watchSignal(signal: AbortSignal): void {
     if (signal.aborted) {
-      this.fail(unbegunError(signal));
+      this.fail(abortedBeforeStartError(signal));
       return;
     }
     this.removeAbortListener = whenAborted(signal, () => {
@@ -152,7 +152,7 @@ export class OperationRun<Result> implements AttemptOwner, Run {
   private end(): void {
     this.over = true;
     const { requestSeq } = this.operation;
-    // The identity is never used again, so the servers may forget it.
+    // The request id is never reused, so the servers may drop its deduplication entry.
     if (requestSeq !== 0) this.parts.identities.conclude(requestSeq);
     this.retries?.end();
     this.removeAbortListener?.();

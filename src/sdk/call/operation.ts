@@ -45,7 +45,7 @@ export type Operation<Result = unknown> = {
   /** Whether the request is so large that other operations should not queue behind it. */
   readonly isLarge?: boolean;
   /** Whether it has its own stream, so that it neither queues behind others nor slows them. */
-  readonly isApart?: boolean;
+  readonly hasOwnStream?: boolean;
   /** Called when the response arrives after the caller has stopped waiting. */
   onUndelivered?(from: FrameReader, result: ResultFrame): void;
 };

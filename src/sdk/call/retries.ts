@@ -5,10 +5,10 @@
 import type { CacheError } from "../../model/cache-error.js";
 import { type Epoch, epoch } from "../../model/ids.js";
 import { notifyRetry } from "../call-options.js";
-import type { FailedTry, Route } from "../map/router.js";
+import type { FailedAttempt, Route } from "../map/router.js";
 import type { ShardView } from "../map/shard-view.js";
 import type { Attempt } from "./attempt.js";
-import { failureOf, outageError, silentError } from "./call-failure.js";
+import { failureOf, noResponseError, outageError } from "./call-failure.js";
 import { finalError } from "./final-error.js";
 import { detourOf, nextRoute, type RouteHistory } from "./next-route.js";
 import type { Operation } from "./operation.js";
@@ -27,8 +27,8 @@ const lastAttemptMsMax = 250;
 const fanOut = 2;
 
 export class Retries implements RouteHistory {
-  tried: readonly FailedTry[] = [];
-  isCutOffThere = false;
+  tried: readonly FailedAttempt[] = [];
+  wasPartitioned = false;
   readonly #run: Run;
   readonly #parts: RunParts;
   readonly #operation: Operation;
@@ -44,7 +44,7 @@ export class Retries implements RouteHistory {
   #waiting: Attempt[] | undefined;
   /** Whether an attempt may have taken effect. */
   #uncertain = false;
-  /** The last refusal that describes the state of the cluster, not just another node to ask. */
+  /** The last rejection that indicates a cluster failure, rather than a redirect. */
   #refusal: CacheError | undefined;
   #next: NodeJS.Timeout | undefined;
 
@@ -62,7 +62,7 @@ export class Retries implements RouteHistory {
   }
 
   /** During an outage, waits briefly for recovery before failing. */
-  rest(): void {
+  awaitRecovery(): void {
     this.#next = setTimeout(
       () => {
         this.#next = undefined;
@@ -87,8 +87,8 @@ export class Retries implements RouteHistory {
   overdue(attempt: Attempt): void {
     const waited = this.#parts.now() - attempt.startedAt;
     if (this.#waiting !== undefined) this.#discountPause(attempt);
-    this.isCutOffThere = false;
-    const failure = silentError(
+    this.wasPartitioned = false;
+    const failure = noResponseError(
       `${attempt.address} has not responded for ${Math.round(waited)} ms`,
     );
     const delay = this.#delayAfter(failure, attempt);
@@ -101,15 +101,15 @@ export class Retries implements RouteHistory {
     if (failure.outcome === "indeterminate") this.#uncertain = true;
     const details = failureOf(failure);
     if (indicatesClusterFailure(failure)) this.#refusal = failure;
-    const learned = details?.shard !== undefined && this.#learn(details.shard);
-    this.isCutOffThere = details?.isCutOff === true;
-    const isFinal = this.isCutOffThere && !this.#hasDetour() && this.#isIsolatedAt(attempt);
+    const learned = details?.shard !== undefined && this.#updateShard(details.shard);
+    this.wasPartitioned = details?.isCutOff === true;
+    const isFinal = this.wasPartitioned && !this.#hasDetour() && this.#isIsolatedAt(attempt);
     if (!failure.retryable || details === undefined || isFinal) {
       this.#run.fail(failure);
       return;
     }
-    const isGone = details.kind === "unreachable" || details.kind === "dropped";
-    if (isGone && this.#askOthers(failure, attempt)) return;
+    const isDisconnected = details.kind === "unreachable" || details.kind === "dropped";
+    if (isDisconnected && this.#fanOut(failure, attempt)) return;
     // The attempt that replaced this one is still running.
     if (isOverdue(attempt) && (this.#open > 0 || this.#next !== undefined)) return;
     const delay = this.#delayAfter(failure, attempt, learned);
@@ -120,7 +120,7 @@ export class Retries implements RouteHistory {
   /** Call this when the operation has finished. */
   end(): void {
     if (this.#next !== undefined) clearTimeout(this.#next);
-    // Otherwise a node would keep a place for a caller that has left.
+    // Otherwise the node would keep the abandoned request in its wait queue.
     for (const one of this.#waiting ?? []) this.#parts.streams.cancel(one);
   }
 
@@ -148,7 +148,7 @@ export class Retries implements RouteHistory {
    * may know the new primary. Happens once per operation; returns false when there is no other node
    * to try.
    */
-  #askOthers(failure: CacheError, attempt: Attempt): boolean {
+  #fanOut(failure: CacheError, attempt: Attempt): boolean {
     const { router, budget, now } = this.#parts;
     const at = now();
     if (this.#fannedOut || at >= this.#lastStart() || !budget.spend(at)) return false;
@@ -235,7 +235,7 @@ export class Retries implements RouteHistory {
     if (!budget.spend(now())) {
       return now() + budgetPauseMs < deadline ? budgetPauseMs : undefined;
     }
-    // The wait for the silent node was delay enough.
+    // No backoff is needed after a timeout.
     if (failureOf(failure)?.kind === "silent") return 0;
     return nextDelay({ attempt, attemptsMax, now: now(), deadline }, backoff);
   }
@@ -250,8 +250,8 @@ export class Retries implements RouteHistory {
     return this.#startBy - Math.min(lastAttemptMsMax, (this.#startBy - this.#run.startedAt) / 4);
   }
 
-  /** Learns the shard's record from a refusal. Returns whether it names a new destination. */
-  #learn(shard: ShardView): boolean {
+  /** Updates the shard map from a rejection. Returns whether it names a new destination. */
+  #updateShard(shard: ShardView): boolean {
     const { router, now } = this.#parts;
     router.learnShard(shard, now());
     return router.epochOf(this.#operation.slot) > this.#routedAt;

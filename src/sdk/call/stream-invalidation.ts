@@ -7,7 +7,7 @@ import { slot } from "../../model/ids.js";
 import { resultField } from "../../wire/reply-frames.js";
 import { whenAborted } from "../call-options.js";
 import { Attempt } from "./attempt.js";
-import { abortedError, silentError, unbegunError } from "./call-failure.js";
+import { abortedBeforeStartError, abortedError, noResponseError } from "./call-failure.js";
 import type { NodeStreams } from "./node-streams.js";
 import { expectField, type Operation, writeGenerated } from "./operation.js";
 import type { CallTarget } from "./unary-call.js";
@@ -21,7 +21,7 @@ export function invalidateOnStream(
   { address, timeoutMs, signal }: CallTarget,
   now: number,
 ): Promise<cache.v1.InvalidateResponse> {
-  if (signal?.aborted) return Promise.reject(unbegunError(signal));
+  if (signal?.aborted) return Promise.reject(abortedBeforeStartError(signal));
   return new Promise((resolve, reject) => {
     const end = (): void => {
       owner.over = true;
@@ -39,7 +39,7 @@ export function invalidateOnStream(
         resolve(response as cache.v1.InvalidateResponse);
       },
       failed: (_: Attempt, error: CacheError) => fail(error),
-      expired: () => fail(silentError(`${address} did not respond in time`)),
+      expired: () => fail(noResponseError(`${address} did not respond in time`)),
       overdue: () => undefined,
       isOvertaken: () => false,
     };
@@ -66,7 +66,7 @@ function operationOf(
     slot: slot(0),
     requestSeq: 0,
     anyReplica: false,
-    isApart: true,
+    hasOwnStream: true,
     // The node may wait for its peers. That must not block other operations or liveness probes.
     waitMs,
     write: (to, { tag, deadlineMs }) => writeGenerated(to, { tag, deadlineMs, invalidate }),

@@ -3,7 +3,7 @@
 
 import { assertValid, textProblem } from "../../model/argument-check.js";
 import { CacheError } from "../../model/cache-error.js";
-import { abortedError, errorOfCall, unbegunError } from "./call-failure.js";
+import { abortedBeforeStartError, abortedError, errorOfCall } from "./call-failure.js";
 import type { ChannelPool } from "./channel-pool.js";
 
 /** A unary method, as the generated service tables describe it. */
@@ -39,7 +39,7 @@ export function callUnary<Request, Reply>(
   return new Promise((resolve, reject) => {
     const { signal } = target;
     if (signal?.aborted) {
-      reject(unbegunError(signal));
+      reject(abortedBeforeStartError(signal));
       return;
     }
     const { pool, address } = target;

@@ -15,7 +15,7 @@ export class WaitingCallers {
   }
 
   /** Whether some may not be accepted yet. */
-  get anyUntaken(): boolean {
+  get hasUnaccepted(): boolean {
     return this.#unaccepted.length > 0;
   }
 

@@ -2,7 +2,7 @@
 // namespace in the cluster that the machine has chosen.
 
 import { CacheError } from "../../model/cache-error.js";
-import { unbegunError } from "../call/call-failure.js";
+import { abortedBeforeStartError } from "../call/call-failure.js";
 import { whenAborted } from "../call-options.js";
 import { nextTick } from "../next-tick.js";
 import type { ProbeResult } from "./cluster-health.js";
@@ -186,7 +186,7 @@ export class RegionFailover {
     }
     if (call.mayBypass) return "bypass";
     if (this.#isClosed) throw new CacheError("SHUTTING_DOWN", "this client is closed");
-    if (signal?.aborted) throw unbegunError(signal);
+    if (signal?.aborted) throw abortedBeforeStartError(signal);
     if (isPermanent(cause)) throw cause;
     const text = "timed out while the client repeated its invalidations after a region failover";
     throw new CacheError("DEADLINE_EXCEEDED", text, { cause });

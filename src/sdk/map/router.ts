@@ -21,7 +21,7 @@ export type Route = {
 };
 
 /** A node that failed an operation, and the shard's known epoch at that time. */
-export type FailedTry = { readonly address: string; readonly epoch: Epoch };
+export type FailedAttempt = { readonly address: string; readonly epoch: Epoch };
 
 /** Where this client runs. Nearby nodes are preferred. */
 export type Locality = { readonly region: string; readonly zone: string };
@@ -177,7 +177,7 @@ export class Router {
    * Chooses the destination of the next attempt for a slot.
    * @param failed nodes that already failed this operation, oldest first
    */
-  route(slot: Slot, failed: readonly FailedTry[], now: number): Route {
+  route(slot: Slot, failed: readonly FailedAttempt[], now: number): Route {
     if (failed.length === 0 && this.#unsettled.size === 0 && !this.#health.anySuspect(now)) {
       const direct = this.#direct[this.#map.slotTable[slot] ?? -1];
       if (direct !== undefined) return direct;
@@ -201,7 +201,7 @@ export class Router {
    * The nearest replica of a slot's shard, for reads that any replica may serve. Undefined if none
    * is nearer than the primary, or if this operation has already failed once.
    */
-  nearest(slot: Slot, failed: readonly FailedTry[], now: number): Route | undefined {
+  nearest(slot: Slot, failed: readonly FailedAttempt[], now: number): Route | undefined {
     const shard = this.shardOf(slot);
     if (shard?.primary === undefined || failed.length > 0) return undefined;
     let best: Member | undefined;
@@ -228,7 +228,7 @@ export class Router {
    */
   lessBusy(
     slot: Slot,
-    failed: readonly FailedTry[],
+    failed: readonly FailedAttempt[],
     now: number,
     busy: (address: string) => number,
     random: () => number = Math.random,
