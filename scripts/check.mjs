@@ -54,7 +54,7 @@ const steps = [
   [
     "upgrade",
     "released clusters upgrade without a client error",
-    ["node", "--import", "tsx", "test/compat/upgrade/run.ts"],
+    ["node", "--import", "./test/support/typescript.mjs", "test/compat/upgrade/run.ts"],
   ],
   ["tests", "vitest", ["vitest", "run"]],
 ];

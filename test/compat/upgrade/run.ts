@@ -67,6 +67,8 @@ async function run(release: Release, report: Report): Promise<void> {
   const name = release.commit.slice(0, 7);
   const loads: WatchfulLoad[] = [];
   const old = buildOf(release.commit);
+  // Once the clients of other clusters run, this import would take many times as long.
+  const released: typeof sdk = await import(`${old}/dist/src/sdk/index.js`);
   await using cluster = await MixedCluster.start({ build: old, shards });
   const step: Stage["step"] = (what, work) => report.step(`${name}: ${what}`, loads, work);
   try {
@@ -76,7 +78,6 @@ async function run(release: Release, report: Report): Promise<void> {
         const { index } = await cluster.client.admin.createNamespace(namespace, config);
         await cluster.client.admin.waitEffective(namespace, index);
       }
-      const released: typeof sdk = await import(`${old}/dist/src/sdk/index.js`);
       loads.push(await WatchfulLoad.start("released-client", released, cluster.endpoints));
       loads.push(await WatchfulLoad.start("new-client", sdk, cluster.endpoints));
     });
