@@ -25,7 +25,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        job: [checks, short, image-node, computing, upgrade, demos, waiting, postgres-18]
+        job: [checks, short, computing, image-node, upgrade, demos, waiting, postgres-18]
     steps:
       - uses: actions/checkout@v4
         with:
