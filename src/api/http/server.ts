@@ -1,13 +1,7 @@
 // A node's HTTP server: liveness and readiness probes, Prometheus metrics, the console and the REST
 // API.
 
-import {
-  createServer,
-  type IncomingMessage,
-  type OutgoingHttpHeaders,
-  type Server,
-  type ServerResponse,
-} from "node:http";
+import type { IncomingMessage, OutgoingHttpHeaders, Server, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import type { Action, NamespaceView, Permission } from "../../model/access.js";
 import type { CacheError } from "../../model/cache-error.js";
@@ -17,6 +11,9 @@ import { type AccessGuard, openGuard } from "../admission/guard.js";
 import { type Console, consoleRoutes } from "../console/console.js";
 import { asCacheError } from "../grpc/error-status.js";
 import type { RestApi } from "./rest-api.js";
+
+// An import reads every export, and so would compile Node.js's whole fetch client at startup.
+const { createServer } = process.getBuiltinModule("node:http");
 
 export type HttpSources = {
   /** Why the node is not ready to serve, or undefined when it is. */
