@@ -21,10 +21,9 @@ export type CheckOptions = {
   readonly isReadOnly?: boolean;
   /** Called with each skipped check and its reason, which is not a finding about the database. */
   readonly onRemark?: (text: string) => void;
+  /** The timeout for asking the cache which namespaces are written. */
+  readonly cacheTimeoutMs?: number;
 };
-
-/** The timeout for asking the cache which namespaces are written. */
-const cacheMsMax = 2000;
 
 /**
  * Finds everything that would prevent a worker with these options from running. It opens the
@@ -34,7 +33,7 @@ const cacheMsMax = 2000;
  */
 export async function checkOrigin(
   options: OriginOptions,
-  { isReadOnly = false, onRemark }: CheckOptions = {},
+  { isReadOnly = false, onRemark, cacheTimeoutMs = 2000 }: CheckOptions = {},
 ): Promise<readonly OriginFinding[]> {
   const settings = originSettings(options);
   const { postgres: url } = settings;
@@ -58,7 +57,7 @@ export async function checkOrigin(
       tables.length > 0 ? await tableFindings(database, { ...settings, tables }) : [];
     findings.push(...ofTables.filter(({ problem }) => !problems.has(problem)));
   }
-  const written = isReadOnly ? undefined : await writtenNamespaces(settings);
+  const written = isReadOnly ? undefined : await writtenNamespaces(settings, cacheTimeoutMs);
   findings.push(...(await rowFindings(parts, settings, written?.all)));
   if (written?.hasWriteBehind) findings.push(...(await fenceFindings(parts)));
   const notice = written?.trouble && skippedCheckText(settings, written.trouble);
@@ -84,13 +83,13 @@ type Written = {
 };
 
 /** Namespaces whose writes go to a table. If the cache is unavailable, the mapping is used. */
-async function writtenNamespaces(settings: OriginSettings): Promise<Written> {
+async function writtenNamespaces(settings: OriginSettings, timeoutMs: number): Promise<Written> {
   const mappings = settings.tables.flatMap((table) => table.mappings);
   const unfollowed = mappings.filter(({ follows }) => !follows).map(({ namespace }) => namespace);
   let cache: CacheClient | undefined;
   try {
-    cache = await connect({ ...settings.client, timeoutMs: cacheMsMax });
-    const listed = await cache.admin.namespaces({ timeoutMs: cacheMsMax });
+    cache = await connect({ ...settings.client, timeoutMs });
+    const listed = await cache.admin.namespaces({ timeoutMs });
     const written = listed.filter(({ config }) => config.writePolicy !== "cache");
     const hasWriteBehind = written.some(
       ({ name, config }) =>

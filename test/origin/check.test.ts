@@ -9,6 +9,10 @@ import { noPostgres, OwnPostgres, postgresPrograms } from "./own-postgres.js";
 const isMissing = postgresPrograms() === undefined;
 if (isMissing) process.stderr.write(`skipped: checks of origins; ${noPostgres}\n`);
 
+/** No cache will respond, so waiting long for one is pointless. */
+const check: typeof checkOrigin = (origin, options) =>
+  checkOrigin(origin, { cacheTimeoutMs: 50, ...options });
+
 describe.skipIf(isMissing)("origin check", () => {
   let postgres: OwnPostgres;
   // The default port may belong to a developer's cluster.
@@ -36,7 +40,7 @@ describe.skipIf(isMissing)("origin check", () => {
 
   it("lists everything that is missing, with SQL that fixes it", async () => {
     const notices: string[] = [];
-    const first = await checkOrigin(options(), { onRemark: (text) => notices.push(text) });
+    const first = await check(options(), { onRemark: (text) => notices.push(text) });
     expect(notices).toEqual([writesUntested('"public"."users", "shop"."Orders"')]);
     expect(first.map(({ problem }) => problem)).toEqual([
       "wal_level is replica, not logical",
@@ -52,7 +56,7 @@ describe.skipIf(isMissing)("origin check", () => {
         PARTITION BY LIST (region);
       CREATE TABLE shop.east PARTITION OF shop."Orders" FOR VALUES IN ('east');
       CREATE PUBLICATION holdfast WITH (publish = 'insert')`);
-    const findings = await checkOrigin(options());
+    const findings = await check(options());
     const needed = findings.filter(({ isNeeded }) => isNeeded).map(({ problem }) => problem);
     expect(needed).toEqual([
       "wal_level is replica, not logical",
@@ -73,7 +77,7 @@ describe.skipIf(isMissing)("origin check", () => {
     }
     // The remaining findings all need a server restart.
     await eventually(async () => {
-      const left = await checkOrigin(options());
+      const left = await check(options());
       expect(left.map(({ problem }) => problem)).toEqual(["wal_level is replica, not logical"]);
     });
   });
@@ -103,7 +107,7 @@ describe.skipIf(isMissing)("origin check", () => {
         "shop.carts": { namespace: "carts", key: "{owner}", value: "n", follow: false },
       },
     };
-    const findings = await checkOrigin(given);
+    const findings = await check(given);
     const owner = await server.connect();
     for (const { cure } of findings) await owner.query(cure);
     await owner.end();
@@ -119,12 +123,12 @@ describe.skipIf(isMissing)("origin check", () => {
       containing('"shop"."carts" has no unique index'),
       containing("lacks privileges to create the write-behind tables"),
     ]);
-    expect(await checkOrigin(given)).toEqual([]);
+    expect(await check(given)).toEqual([]);
     expect(await server.sql("SELECT writes FROM shop.carts")).toEqual([{ writes: 0 }]);
     expect(await server.sql("SELECT FROM pg_replication_slots")).toEqual([]);
     await server.sql("REVOKE UPDATE ON shop.carts FROM worker");
-    expect(await checkOrigin(given, { isReadOnly: true })).toEqual([]);
-    expect(await checkOrigin(given)).toHaveLength(1);
+    expect(await check(given, { isReadOnly: true })).toEqual([]);
+    expect(await check(given)).toHaveLength(1);
   });
 
   it("reports unusable tables, and workers that could be mistaken for standbys", async () => {
@@ -142,12 +146,12 @@ describe.skipIf(isMissing)("origin check", () => {
       postgres: server.url.replace("holdfast@", "worker@"),
       tables: { carts: { namespace: "carts", key: "{id}", value: "n", follow: false } },
     };
-    const problems = async () => (await checkOrigin(given)).map(({ problem }) => problem);
+    const problems = async () => (await check(given)).map(({ problem }) => problem);
     const standby = expect.stringContaining("synchronous_standby_names contains *");
     const tables = (verb: string) =>
       `the worker's role lacks privileges to ${verb} the write-behind tables`;
     expect(await problems()).toEqual([standby, tables("create")]);
-    const [, finding] = await checkOrigin(given);
+    const [, finding] = await check(given);
     await server.sql(finding?.cure ?? "");
     expect(await problems()).toEqual([standby]);
     await server.sql("REVOKE INSERT ON holdfast.caches FROM worker");
@@ -174,11 +178,11 @@ describe.skipIf(isMissing)("origin check", () => {
     ]);
     const given = { ...options(), postgres: server.url, tables: Object.fromEntries(mapped) };
     const repaired = async () => {
-      for (const { cure } of await checkOrigin(given)) {
+      for (const { cure } of await check(given)) {
         await server.sql(cure);
         for (const name of names) await server.sql(`UPDATE ${name} SET org_id = org_id + 1`);
       }
-      return (await checkOrigin(given)).map(({ cure }) => cure);
+      return (await check(given)).map(({ cure }) => cure);
     };
     const left = hasLists ? [expect.stringContaining('-- once "others" publishes all')] : [];
     expect(await repaired()).toEqual(left);
@@ -197,7 +201,7 @@ describe.skipIf(isMissing)("origin check", () => {
     const other = await server.connect();
     await other.query("BEGIN; LOCK TABLE locked");
     const { users } = options().tables;
-    expect(await checkOrigin({ ...options(), postgres: server.url, tables: { users } })).toEqual([
+    expect(await check({ ...options(), postgres: server.url, tables: { users } })).toEqual([
       expect.objectContaining({
         problem: expect.stringContaining("timed out creating a replication slot"),
       }),
@@ -208,7 +212,7 @@ describe.skipIf(isMissing)("origin check", () => {
   it("lists the grants that an unprivileged user needs", async () => {
     await postgres.sql("CREATE ROLE worker LOGIN");
     const url = postgres.url.replace("holdfast@", "worker@");
-    const findings = await checkOrigin({ ...options(), postgres: url });
+    const findings = await check({ ...options(), postgres: url });
     expect(findings.map(({ cure }) => cure)).toEqual(
       expect.arrayContaining(['ALTER ROLE "worker" REPLICATION;']),
     );
