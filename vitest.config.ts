@@ -75,7 +75,7 @@ const shared = {
   setupFiles: "test/between-files.ts",
   testTimeout: 600_000,
   hookTimeout: 600_000,
-  // Node.js itself imports the files: see test/support/typescript-hooks.mjs.
+  // Node.js itself imports the files: see test/support/typescript-hooks.js.
   experimental: { viteModuleRunner: false, nodeLoader: false },
 } as const;
 

@@ -1,6 +1,6 @@
 // Node.js options for the processes of tests. Benchmarks do not use them.
 
-/** Runs TypeScript with typescript-hooks.mjs. */
+/** Runs TypeScript with typescript-hooks.js. */
 export const importTypeScript: readonly string[] = [
   "--import",
   new URL("./typescript.mjs", import.meta.url).href,

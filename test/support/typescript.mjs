@@ -1,6 +1,6 @@
-// `node --import ./test/support/typescript.mjs FILE.ts` runs a file with typescript-hooks.mjs.
+// `node --import ./test/support/typescript.mjs FILE.ts` runs a file with typescript-hooks.js.
 import module from "node:module";
 
 process.setSourceMapsEnabled(true);
-if (module.registerHooks) module.registerHooks(await import("./typescript-hooks.mjs"));
-else module.register("./typescript-hooks.mjs", import.meta.url);
+if (module.registerHooks) module.registerHooks(await import("./typescript-hooks.js"));
+else module.register("./typescript-hooks.js", import.meta.url);
