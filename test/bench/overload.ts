@@ -21,6 +21,7 @@ const normal = { load: 0.5, seconds: 7, successRate: 0.99, stepMs: 250 };
 const driftMax = 0.2;
 const roundsMax = 3;
 
+type Load = { readonly perSecond: number; readonly seconds: number };
 type Round = { readonly capacity: number; readonly goodput: number; readonly drift: number };
 type Figures = Record<string, number>;
 type Send = (turn: number, call: { readonly timeoutMs: number }) => Promise<unknown>;
@@ -42,7 +43,7 @@ async function capacityOf(send: Send, inFlight: number, seconds: number): Promis
  */
 async function offer(
   send: Send,
-  { perSecond, seconds }: { readonly perSecond: number; readonly seconds: number },
+  { perSecond, seconds }: Load,
   ended: (isInTime: boolean, dueMs: number, endedMs: number) => void,
 ): Promise<void> {
   const from = performance.now();
@@ -68,11 +69,11 @@ async function offer(
 async function overload(
   send: Send,
   capacity: number,
-  times: number,
-  seconds: number,
+  load: Load,
 ): Promise<{ timely: number; recovery: number }> {
+  const { seconds } = load;
   let timely = 0;
-  await offer(send, { perSecond: capacity * times, seconds }, (isInTime, _, endedMs) => {
+  await offer(send, load, (isInTime, _, endedMs) => {
     if (isInTime && endedMs <= seconds * 1000) timely++;
   });
   const { stepMs, successRate } = normal;
@@ -152,8 +153,8 @@ async function targetOf(client: CacheClient): Promise<{ id: string; pid: number;
 }
 
 /**
- * Compares each overload with the mean of the capacities before and after it, since the speed of a
- * virtual machine can halve or double within seconds. Goodput comes from the steadiest round;
+ * Compares each overload with the mean of the capacities before and after it, since on a
+ * virtual machine they can halve or double within seconds. Goodput comes from the steadiest round;
  * recovery and failovers count in every round.
  * @param concurrencies the one with the best throughput measures the capacity
  */
@@ -173,7 +174,11 @@ async function measure(
     let kept: Round = { capacity: 0, goodput: 0, drift: Number.POSITIVE_INFINITY };
     for (let left = quick ? 1 : roundsMax; left > 0 && kept.drift > driftMax; left--) {
       const before = latest;
-      const { timely, recovery } = await overload(send, before, times, quick ? 5 : 12);
+      // A capacity from a slow moment would not overload the node once it is fast again.
+      rates.push(before);
+      const load = { perSecond: times * Math.max(...rates), seconds: quick ? 5 : 12 };
+      const { timely, recovery } = await overload(send, before, load);
+      rates.push(timely);
       recoverySeconds = Math.max(recoverySeconds, recovery);
       latest = await capacityOf(send, inFlight, 4);
       const [from, during, to] = [before, timely, latest].map(Math.round);
