@@ -34,7 +34,6 @@ import {
 } from "./ids.js";
 import { limits } from "./limits.js";
 import type { ReadMode, WriteConcern } from "./namespace-config.js";
-import type { OperationLabel } from "./step.js";
 import { payloadBytes, type StepPayload, type StepProgram } from "./step.js";
 
 /** An item's TTL: milliseconds, no expiry, or the namespace's default. */
@@ -256,8 +255,6 @@ export const dataRequest = union({
     program: unsent<StepProgram>(),
     /** Whether that program commits a long operation. */
     isReplay: unsent<boolean>(),
-    /** The label in request metrics. Defaults to the request's kind. */
-    operation: unsent<OperationLabel>(),
     /** Whether the step is read-only, so that replicas may serve it like a `get`. */
     isRead: flag,
     ...asWritten,
@@ -525,9 +522,4 @@ export function isRead(request: DataRequest): boolean {
     kind === "refused" ||
     (kind === "step" && request.isRead)
   );
-}
-
-/** A request's label in metrics. */
-export function labelOf(request: DataRequest): DataRequest["kind"] {
-  return (request.kind === "step" && request.operation) || request.kind;
 }

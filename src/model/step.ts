@@ -163,6 +163,3 @@ export type StepItems = PlainItems & {
  * effect. It must end soon, since its shard's node does nothing else meanwhile.
  */
 export type StepProgram = (call: StepPayload, items: StepItems) => Uint8Array;
-
-/** A Redis command's label in request metrics, independent of its execution path. */
-export type OperationLabel = "get" | "set" | "increment" | "delete" | "step";

@@ -85,7 +85,6 @@ export class CacheService {
     const peers = new PeerRequests(node, {
       execute: (request, options, respond) => this.execute(request, options, respond),
       abandon: (request, executed) => this.#releaseUndelivered(request, executed),
-      isStopped: () => this.#stopped,
     });
     this.#batches = new ForwardBatches(node, {
       conclude: (forward, outcome) => this.#conclude(forward, outcome),
@@ -105,29 +104,13 @@ export class CacheService {
     const { trace, readYourWrites } = options;
     const response =
       trace === undefined ? respond : this.#withTraceLog(trace, request, options, respond);
-    if (readYourWrites === undefined) {
-      this.#begin(requestContextOf(request, options, response, now), now);
-      return;
+    let effective = request;
+    if (readYourWrites !== undefined && isReplicaRead(request)) {
+      const namespace = this.#node.state.namespaces.get(request.namespace);
+      const shard = request.kind === "scan" ? shardOf(this.#node.map(), request) : undefined;
+      effective = readYourWrites.inModeOf(namespace, request, shard?.slots);
     }
-    const namespace = this.#node.state.namespaces.get(request.namespace);
-    const { slots } = (request.kind === "scan" && shardOf(this.#node.map(), request)) || {};
-    const effective = readYourWrites.inModeOf(namespace, request, slots);
-    const noted = (executed: Executed): void => {
-      if (executed.ok) readYourWrites.answered(effective, executed.reply);
-      response(executed);
-    };
-    this.#begin(requestContextOf(effective, options, noted, now), now);
-  }
-
-  #begin(context: RequestContext, now: Instant): void {
-    const { started } = context.options;
-    const shard = started && shardOf(this.#node.map(), context.request);
-    if (started === undefined || shard === undefined) {
-      this.#dispatch(context, now);
-      return;
-    }
-    context.attempt++;
-    started.listen((executed) => this.#ranHere(context, shard.id, executed));
+    this.#dispatch(requestContextOf(effective, options, response, now), now);
   }
 
   /** Wraps `respond` to log the request with its trace id. */
@@ -591,8 +574,8 @@ export class CacheService {
       this.#identities.conclude(identity.requestSeq);
     }
     const result = context.maybeDone ? afterUnknownAttempt(executed) : executed;
-    if (context.earlier === undefined) context.respond(result);
-    else context.earlier.respond(result, context.respond);
+    if (context.earlier === undefined) complete(context, result);
+    else context.earlier.respond(result, (final) => complete(context, final));
   }
 
   /** Gives a client's mutation an identity, so that it can be repeated safely. */
@@ -601,6 +584,11 @@ export class CacheService {
     if (!("identity" in request) || request.identity !== undefined) return;
     context.request = { ...request, identity: this.#identities.next() };
   }
+}
+
+function complete({ request, options, respond }: RequestContext, executed: Executed): void {
+  if (executed.ok) options.readYourWrites?.answered(request, executed.reply);
+  respond(executed);
 }
 
 /** The stamp of the load lease in a response. */

@@ -3,14 +3,12 @@
 // Hot path: bench:mix.
 
 import { emptyBytes } from "../base/bytes.js";
-import { after, type Instant, longAgo } from "../base/time.js";
+import { type Instant, longAgo } from "../base/time.js";
 import { type NamespaceRecord, readModeOf } from "../control/state/control-state.js";
 import type { ShardFastPath } from "../driver/shard/fast-path.js";
 import type { ShardTable } from "../driver/shard/shard-table.js";
-import type { ErrorCode } from "../model/cache-error.js";
-import { type DataRequest, isRead, labelOf } from "../model/data-request.js";
+import type { DataRequest } from "../model/data-request.js";
 import type { MapVersion, NamespaceId, Slot } from "../model/ids.js";
-import { limits } from "../model/limits.js";
 import type { ReadMode } from "../model/namespace-config.js";
 import { homeTagOf } from "../model/one-slot.js";
 import { PlainItem } from "../model/plain-item.js";
@@ -18,7 +16,6 @@ import type { ShardMap } from "../model/shard-map.js";
 import { ReadResult } from "../model/shard-store.js";
 import { slotIn } from "../model/slot.js";
 import type { DataNode } from "./data-node.js";
-import { DirectCall } from "./direct-call.js";
 import type { ListenerMeter, MeteredRequests } from "./traffic/request-meter.js";
 
 /**
@@ -39,9 +36,7 @@ export class FastPathRoute {
   readonly isWritten: boolean;
   /** Whether every read may begin a load. */
   readonly isLoaded: boolean;
-  /** Whether no service layer concerns any of its requests. */
-  readonly isDirect: boolean;
-  /** Whether none does, except that a single-slot namespace adds its `prefix` to keys. */
+  /** Whether its requests need no service layer, except to add `prefix` to their keys. */
   readonly isBatched: boolean;
   readonly prefix: Uint8Array;
   /** The route's request meters, created on first use. */
@@ -58,7 +53,6 @@ export class FastPathRoute {
     this.isLoaded = config.origin === "read_through";
     const isImported = config.import !== "none" && config.import !== "finished";
     this.isBatched = config.writePolicy === "cache" && config.origin === "none" && !isImported;
-    this.isDirect = this.isBatched && !config.oneSlot;
     this.prefix = config.oneSlot ? homeTagOf(record.id) : emptyBytes;
   }
 }
@@ -75,8 +69,8 @@ export class FastPath {
   slot = 0 as Slot;
   /** When the batch began. */
   now: Instant = longAgo;
+  readonly meter: ListenerMeter;
   readonly #node: FastPathNode;
-  readonly #meter: ListenerMeter;
   readonly #routes = new Map<string, FastPathRoute>();
   #namespaces: unknown;
   #lastRoute: FastPathRoute | undefined;
@@ -96,7 +90,7 @@ export class FastPath {
 
   constructor(node: FastPathNode, meter: ListenerMeter) {
     this.#node = node;
-    this.#meter = meter;
+    this.meter = meter;
     this.#map = node.map();
     this.#slotTable = this.#map.slotTable;
   }
@@ -116,12 +110,6 @@ export class FastPath {
     this.#shards = node.leased(now, leaseLeftMsMin);
     if (node.state !== this.#state) this.#followState();
     return this.#shards !== undefined;
-  }
-
-  /** Like {@link routeOf}, for use outside a batch. */
-  currentRouteOf(namespace: string): FastPathRoute | undefined {
-    if (this.#node.state !== this.#state) this.#followState();
-    return this.routeOf(namespace);
   }
 
   /** Returns undefined if this node knows no such namespace. Call this after `begin`. */
@@ -149,8 +137,7 @@ export class FastPath {
     if (!shard?.read(this.item, this.result, this.now, mayLoad || route.isLoaded)) {
       return undefined;
     }
-    this.served();
-    this.count(route, mayLoad ? "load" : "get");
+    this.#count(route, mayLoad ? "load" : "get");
     return shard;
   }
 
@@ -163,28 +150,8 @@ export class FastPath {
     const shard = route.isWritten ? this.primary(route, epoch) : undefined;
     if (!shard?.set(this.item, this.now, mayWait)) return undefined;
     if (this.item.insync) return shard;
-    this.served();
-    this.count(route, "set");
+    this.#count(route, "set");
     return shard;
-  }
-
-  /**
-   * Starts any request on its local primary, outside a batch. Returns undefined if nothing has
-   * happened. Unless the call has its reply, pass it to the listener's cache as `started`.
-   */
-  start(request: DataRequest): DirectCall | undefined {
-    const node = this.#node;
-    const route = this.currentRouteOf(request.namespace);
-    if (route?.isDirect !== true) return undefined;
-    // The service gives a read its namespace's mode, which makes the session remember it.
-    if (route.readMode === "session" && isRead(request)) return undefined;
-    const now = node.clock.now();
-    const deadline = after(now, limits.defaultDeadlineMs);
-    const call = new DirectCall(now, deadline, after(now, limits.longDeadlineMs));
-    if (!call.start(node, request, 0)) return undefined;
-    if (call.reply !== undefined)
-      this.meterOf(route, labelOf(request)).add(node.clock.now() - now, undefined);
-    return call;
   }
 
   /** Whether this node is the slot's primary, and has served it. Its lease may have expired. */
@@ -202,20 +169,14 @@ export class FastPath {
     this.#answered++;
   }
 
-  /** Adds a request that the batch has served to the listener's metrics. */
-  count(route: FastPathRoute, kind: DataRequest["kind"]): void {
-    const shard = this.meterOf(route, kind);
-    if (shard !== this.#metered) {
+  #count(route: FastPathRoute, kind: DataRequest["kind"]): void {
+    const meter = this.meterOf(route, kind);
+    if (meter !== this.#metered) {
       this.#updateMeter();
-      this.#metered = shard;
+      this.#metered = meter;
     }
     this.#uncounted++;
-  }
-
-  /** Adds a successful request to the listener's metrics. */
-  meter(namespace: string, kind: DataRequest["kind"], ms: number, error?: ErrorCode): void {
-    const route = this.currentRouteOf(namespace);
-    if (route !== undefined) this.meterOf(route, kind).add(ms, error);
+    this.served();
   }
 
   meterOf(route: FastPathRoute, kind: DataRequest["kind"]): MeteredRequests {
@@ -224,7 +185,7 @@ export class FastPath {
       const meter = meters[at] as MeteredRequests;
       if (meter.operation === kind) return meter;
     }
-    const meter = this.#meter.of(kind, route.name);
+    const meter = this.meter.of(kind, route.name);
     meters.push(meter);
     return meter;
   }

@@ -42,7 +42,7 @@ export type ForwardBatchesOptions<Sent> = {
   /** Runs another node's request, and calls `respond` once. */
   readonly serve: (
     request: DataRequest,
-    terms: { readonly epoch: number; readonly now: Instant; readonly deadline: Instant },
+    terms: { readonly epoch: number; readonly deadline: Instant },
     respond: (response: ForwardResponse) => void,
   ) => void;
 };
@@ -77,8 +77,7 @@ export class ForwardBatches<Sent> {
     this.#node = node;
     this.#options = options;
     node.calls.serve("data-batch", ({ payload, remaining, reply }) => {
-      const now = node.clock.now();
-      this.#serve(payload, now, after(now, remaining), reply);
+      this.#serve(payload, after(node.clock.now(), remaining), reply);
     });
   }
 
@@ -146,12 +145,7 @@ export class ForwardBatches<Sent> {
   }
 
   /** @throws {DecodeError} before any request has run */
-  #serve(
-    payload: Uint8Array,
-    now: Instant,
-    deadline: Instant,
-    reply: (part: Uint8Array) => void,
-  ): void {
+  #serve(payload: Uint8Array, deadline: Instant, reply: (part: Uint8Array) => void): void {
     const reader = new Reader(payload).at(forwardBatchesSince);
     const requests: Received[] = [];
     while (reader.remaining > 0) {
@@ -162,15 +156,10 @@ export class ForwardBatches<Sent> {
         request: dataRequest.read(reader),
       });
     }
-    this.#run(requests, now, deadline, reply);
+    this.#run(requests, deadline, reply);
   }
 
-  #run(
-    requests: readonly Received[],
-    now: Instant,
-    deadline: Instant,
-    reply: (part: Uint8Array) => void,
-  ): void {
+  #run(requests: readonly Received[], deadline: Instant, reply: (part: Uint8Array) => void): void {
     const postponed: Received[] = [];
     let bytes = 0;
     let part: Writer | undefined;
@@ -186,7 +175,7 @@ export class ForwardBatches<Sent> {
         postponed.push(received);
         continue;
       }
-      this.#options.serve(request, { epoch, now, deadline }, (response) => {
+      this.#options.serve(request, { epoch, deadline }, (response) => {
         // Together with others, it might exceed the size of a message.
         if (response.ok && bytesIn(response.reply) >= messageBytes) flush();
         if (part === undefined && isLate) this.#node.timers.soon(flush);
@@ -199,9 +188,8 @@ export class ForwardBatches<Sent> {
     flush();
     if (postponed.length === 0) return;
     this.#node.timers.soon(() => {
-      const later = this.#node.clock.now();
       // After the deadline, the sender has given up on this call.
-      if (later < deadline) this.#run(postponed, later, deadline, reply);
+      if (this.#node.clock.now() < deadline) this.#run(postponed, deadline, reply);
     });
   }
 }

@@ -8,7 +8,6 @@ import type { Executed, Respond } from "../driver/shard/shard-call.js";
 import { type DataRequest, waitMsOf } from "../model/data-request.js";
 import type { ClientId, NodeId, ShardId } from "../model/ids.js";
 import type { DataNode } from "./data-node.js";
-import { DirectCall } from "./direct-call.js";
 import { type ForwardFormat, type ForwardResponse, forwardFormats } from "./forward.js";
 import type { ExecuteOptions, Forward } from "./request-context.js";
 import { shardRecordOf } from "./request-errors.js";
@@ -26,7 +25,6 @@ type Router = {
   execute(request: DataRequest, options: ExecuteOptions, respond: Respond): void;
   /** Releases anything granted by a response that cannot be delivered. */
   abandon(request: DataRequest, executed: Executed): void;
-  isStopped(): boolean;
 };
 
 export class PeerRequests {
@@ -70,18 +68,10 @@ export class PeerRequests {
 
   serveBatched(
     request: DataRequest,
-    { epoch, now, deadline }: { epoch: number; now: Instant; deadline: Instant },
+    { epoch, deadline }: { epoch: number; deadline: Instant },
     respond: (response: ForwardResponse) => void,
   ): void {
-    const call = new DirectCall(now, deadline);
-    const started =
-      !this.#router.isStopped() && call.start(this.#node, request, epoch) ? call : undefined;
-    const { reply } = call;
-    if (reply !== undefined) {
-      respond({ ok: true, reply });
-      return;
-    }
-    this.#router.execute(request, { deadline, mayForward: false, epoch, started }, (executed) => {
+    this.#router.execute(request, { deadline, mayForward: false, epoch }, (executed) => {
       respond(this.#responseOf(request, executed));
     });
   }

@@ -7,7 +7,6 @@ import { type DataRequest, waitMsOf } from "../model/data-request.js";
 import type { NodeId, ShardId } from "../model/ids.js";
 import { limits } from "../model/limits.js";
 import type { TraceContext } from "../model/trace-context.js";
-import type { DirectCall } from "./direct-call.js";
 import type { ReadYourWrites } from "./read-your-writes.js";
 import type { EarlierAttempts } from "./resends.js";
 
@@ -69,8 +68,6 @@ export type ExecuteOptions = {
   readonly mayTakeLong?: boolean;
   /** Requests with the same queue take effect in order; see ordered-requests.ts. */
   readonly queue?: RequestQueue | undefined;
-  /** The first attempt, if the caller has started it; see direct-call.ts. */
-  readonly started?: DirectCall | undefined;
   /** The caller of a step that may block. */
   readonly caller?: Caller | undefined;
   /** Whether the caller still waits. Default: until the deadline. */
@@ -132,10 +129,8 @@ export function requestContextOf(
   request: DataRequest,
   options: ExecuteOptions,
   respond: Respond,
-  now: Instant,
+  begun: Instant,
 ): RequestContext {
-  // A first attempt that failed late must not restart the wait for an owner.
-  const begun = options.started?.now ?? now;
   return {
     request,
     options,

@@ -71,7 +71,6 @@ function interceptRuns(fateOf: () => "answered" | "lost" | "timed-out") {
 
 it("uses one frame and one pending reply for a pipeline", async () => {
   using client = open();
-  await client.call("CONFIG", "SET", "slowlog-log-slower-than", -1);
   const keys = [...remote.slice(0, 20), ...local.slice(0, 5)].sort();
   const frames = vi.fn(() => "answered" as const);
   interceptRuns(frames);

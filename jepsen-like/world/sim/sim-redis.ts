@@ -85,14 +85,13 @@ function listenerOf(
   { driver, services, clock }: RunningNode,
   perClient: number | undefined,
 ): RedisListener {
-  const { data, slots, forwarder, backend, cacheFor, fastPathFor } = services;
+  const { data, slots, forwarder, backend, fastPathFor } = services;
   return new RedisListener({
     ...data,
     node: driver,
     slots,
     forwarder,
     clock,
-    cache: cacheFor("redis"),
     plain: fastPathFor("redis"),
     statistics: backend.statistics,
     admin: backend.admin,

@@ -14,6 +14,7 @@ import type { RequestQueue } from "../../service/request-context.js";
 import type { Caller } from "../admission/guard.js";
 import type { ClusterView } from "./cluster-view.js";
 import type { CommandStats } from "./command-stats.js";
+import type { Completion } from "./completion.js";
 import type { Data } from "./data.js";
 import type { Database, Databases } from "./databases.js";
 import type { Keyspace } from "./keyspace.js";
@@ -49,6 +50,7 @@ export type WatchedKey = Watched & {
 /** The parts that all clients of a node share. */
 export type Services = {
   readonly data: Data;
+  readonly completion: Completion;
   readonly databases: Databases;
   readonly keyspace: Keyspace;
   readonly pubsub: PubSub;
@@ -175,6 +177,7 @@ export function clientCommands(
       writes,
       parts,
       precheck,
+      operation: row.operation,
       serve,
       pushes,
       isForSubscribers,

@@ -6,7 +6,7 @@
 //   2. order    a command waits while its slot is busy (slot-queues.ts)
 //   3. group    neighbours on a slot share a step (shared-steps.ts, batch/joined-writes.ts)
 //   4. execute  as a batch of one, a native request or a step, on whichever node has the slot
-//   5. complete the reply takes its place in the connection's output
+//   5. complete its effects and counters (completion.ts); the reply takes its place in the output
 //
 // Hot path: bench:mix.
 
@@ -208,7 +208,7 @@ export class CommandPipeline {
   }
 
   #isLocal(slot: Slot): boolean {
-    return this.#client.services.data.options.direct.leads(slot);
+    return this.#client.services.data.options.leads(slot);
   }
 
   #mustWait(slot: Slot): boolean {
@@ -299,9 +299,9 @@ export class CommandPipeline {
     if (this.#joined?.slot === slot) return this.#isLocal(slot);
     const isShared = key !== undefined && this.#parts.joins.isContended(slot, key, client);
     if (!isShared && !(this.#repeats > 1 && this.#replies.hasMore())) return false;
-    const { direct, primaryOf } = client.services.data.options;
+    const { leads, primaryOf } = client.services.data.options;
     // Blocked clients must be served between two commands.
-    return direct.leads(slot) && primaryOf(slot)?.hasBlockedClients === false;
+    return leads(slot) && primaryOf(slot)?.hasBlockedClients === false;
   }
 
   #startJoined(): void {
@@ -351,7 +351,6 @@ export class CommandPipeline {
       work: { kind: "pipeline", commands: commands.map(({ args }) => args) },
       isRead: first.command.writes !== true,
       keeps: first.isTracked,
-      operations: commands.map(({ command }) => command.operation),
     });
     return Promise.resolve(response).then((ended) => this.#completeShared(commands, ended, queue));
   }
@@ -408,10 +407,10 @@ export class CommandPipeline {
     forwarder.send(run);
     return new Promise<number>((resolve) => {
       run.ended = resolve;
-    }).then((ms) => {
+    }).then(() => {
       const [sent] = run.commands;
       one.repeats = sent?.outcome === "unknown" ? sent.requestSeq : 0;
-      return run.finishOne(ms) ?? this.#request(one);
+      return run.finishOne() ?? this.#request(one);
     });
   }
 

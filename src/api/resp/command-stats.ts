@@ -4,9 +4,10 @@
 import { performance } from "node:perf_hooks";
 import type { Described } from "../../redis/commands/command.js";
 import { type Args, textOf } from "../../redis/types/args.js";
-import { isError, type Reply } from "../../resp/reply.js";
+import type { ErrorReply, Reply } from "../../resp/reply.js";
+import type { Database } from "./databases.js";
 import { isSecret, Monitors } from "./monitors.js";
-import type { Rejected, Rejections } from "./rejections.js";
+import type { Rejections } from "./rejections.js";
 
 export type CommandCounts = { calls: number; us: number; rejected: number; failed: number };
 
@@ -25,7 +26,21 @@ export type Call = {
   readonly database: number;
   /** A `performance.now` timestamp. */
   readonly startedAt: number;
+  /** Whether it was only added to a transaction. */
+  readonly isQueued: boolean;
 };
+
+/** A call in the client's current database that began `ms` milliseconds ago. */
+export function callOf(
+  client: Call["client"] & Database,
+  command: Described,
+  args: Args,
+  ms = 0,
+): Call {
+  const { namespace, database } = client;
+  const startedAt = performance.now() - ms;
+  return { command, args, client, namespace, database, startedAt, isQueued: false };
+}
 
 export type SlowEntry = {
   readonly id: number;
@@ -68,52 +83,40 @@ export class CommandStats {
     this.#rejections = rejections;
   }
 
-  /** Whether every command must pass {@link ended}, however quick it is. */
+  /** Whether every command must pass {@link observe}, however quick it is. */
   get timesAll(): boolean {
     return (this.slowUs >= 0 && this.slowUs < 100) || !this.monitors.isEmpty;
   }
 
-  /** Records an error reply to a command in a batch. */
-  failed(name: string, error: Reply): void {
-    this.count(name).failed++;
-    this.#recordError(error);
-    this.#recordRejection(error, { command: name });
+  /** Whether the slow log records commands that take this long. */
+  isSlow(ms: number): boolean {
+    return this.slowUs >= 0 && 1000 * ms >= this.slowUs;
   }
 
-  count(name: string, calls = 1, eachUs = 0): CommandCounts {
+  count(name: string, calls: number, eachMs: number, reply: Reply | undefined): void {
     const counts = this.#countsOf(name);
     counts.calls += calls;
-    counts.us += calls * eachUs;
+    counts.us += 1000 * calls * eachMs;
     this.commands += calls;
-    return counts;
+    if (reply !== undefined && this.#recordError(reply)) counts.failed++;
   }
 
-  /** @param reply undefined means that the command has none */
-  ended(call: Call, reply: Reply | undefined): void {
-    const { command, args, client, namespace: own, startedAt } = call;
+  /** Passes a call to MONITOR, the log of rejections and the slow log. */
+  observe(call: Call, ms: number, error?: ErrorReply): void {
+    const { command, args, client, namespace: own } = call;
     if (!this.monitors.isEmpty) this.monitors.show(call);
-    const counts = this.count(callName(command, args));
-    if (reply !== undefined && this.#recordError(reply)) counts.failed++;
-    // A rejected step of a transaction gives the same error to all its commands.
-    const error = command.name === "exec" && Array.isArray(reply) ? reply.find(isError) : reply;
-    if (error !== undefined && isError(error)) {
-      // Redis Cluster rejects keys of several slots, too.
-      const isUsual = client.kind === "cluster" && error.text.startsWith("CROSSSLOT");
-      if (!isUsual) this.#recordRejection(error, { command: command.name, namespace: own });
+    // Redis Cluster rejects keys of several slots, too.
+    if (error !== undefined && !(client.kind === "cluster" && error.text.startsWith("CROSSSLOT"))) {
+      this.#rejections.note(error, { command: command.name, namespace: own });
     }
-    // Time spent blocked does not make a command slow.
-    const mayBlock =
-      command.name.startsWith("wait") || ("waitMs" in command && command.waitMs !== undefined);
-    const us = mayBlock ? 0 : 1000 * (performance.now() - startedAt);
-    counts.us += us;
-    if (this.slowUs < 0 || us < this.slowUs || command.name === "exec") return;
+    if (!this.isSlow(ms) || command.name === "exec") return;
     const { address, name } = client;
     // A client without a role in the selected database does not belong to that database's users.
     const namespace = client.may("read", own) ? own : undefined;
     this.slow.unshift({
       id: this.#nextId++,
       time: Math.floor(Date.now() / 1000),
-      us: Math.round(us),
+      us: Math.round(1000 * ms),
       args: retainedOf(command, args),
       address,
       name,
@@ -123,14 +126,10 @@ export class CommandStats {
   }
 
   /** Records a request that was rejected before it ran. */
-  rejected(command: Described | undefined, reply: Reply): void {
+  rejected(command: Described | undefined, reply: ErrorReply): void {
     if (command !== undefined) this.#countsOf(command.name).rejected++;
     this.#recordError(reply);
-    this.#recordRejection(reply, { command: command?.name });
-  }
-
-  #recordRejection(reply: Reply, request: Rejected): void {
-    if (isError(reply)) this.#rejections.note(reply, request);
+    this.#rejections.note(reply, { command: command?.name });
   }
 
   reset(): void {

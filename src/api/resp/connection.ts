@@ -452,7 +452,8 @@ export class Connection extends ClientState implements Client, Holder {
     if (queue === undefined && this.#scripts?.holdsUp(this, command, args)) return false;
     this.lastCommand = callName(command, args);
     const { database } = queue?.selected ?? this;
-    this.#call = { command, args, client: this, namespace, database, startedAt: performance.now() };
+    const [startedAt, isQueued] = [performance.now(), queue !== undefined];
+    this.#call = { command, args, client: this, namespace, database, startedAt, isQueued };
     if (queue !== undefined) {
       this.#respond(enqueue(this, queue, { command, args }, parser.requestBytes));
       this.#retained = retainedBytes(this);
@@ -616,7 +617,7 @@ export class Connection extends ClientState implements Client, Holder {
 
   /** Counts the current request, unless its reply comes later. */
   #endCall(reply: Reply | undefined): void {
-    if (this.#call !== undefined) this.services.stats.ended(this.#call, reply);
+    if (this.#call !== undefined) this.services.completion.end(this.#call, reply);
     this.#call = undefined;
   }
 
@@ -627,7 +628,7 @@ export class Connection extends ClientState implements Client, Holder {
       this.#respond(reply);
       return;
     }
-    if (due.call !== undefined) this.services.stats.ended(due.call, reply);
+    if (due.call !== undefined) this.services.completion.end(due.call, reply);
     due.call = undefined;
     this.#due.complete(due, reply);
     this.#wake();

@@ -1,10 +1,10 @@
-// Sends a Redis client's atomic operations (steps) to the shards' primaries, and passes on what
-// they report: invalidations, keyspace events, messages and log positions.
+// Sends a Redis client's atomic operations (steps) to the shards' primaries, and hands their
+// effects to completion.ts.
 
 import { emptyBytes } from "../../base/bytes.js";
 import { after } from "../../base/time.js";
 import { plainFootprint } from "../../cache/footprint.js";
-import type { Executed } from "../../driver/shard/shard-call.js";
+import type { Respond } from "../../driver/shard/shard-call.js";
 import type { ShardDriver } from "../../driver/shard/shard-driver.js";
 import { keyProblem } from "../../model/argument-check.js";
 import { CacheError, type ErrorCode, errorTable } from "../../model/cache-error.js";
@@ -17,55 +17,45 @@ import {
   type StepRequest,
   waitMsOf,
 } from "../../model/data-request.js";
-import type { NodeId, Sequence, ShardId, Slot } from "../../model/ids.js";
+import type { NodeId, Slot } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import { longStepsSince } from "../../model/long-steps/signals.js";
 import type { ReadMode } from "../../model/namespace-config.js";
-import { noSequence } from "../../model/sequence.js";
 import type { ShardMap } from "../../model/shard-map.js";
 import { slotOf } from "../../model/slot.js";
-import type { OperationLabel } from "../../model/step.js";
 import type { Clock } from "../../ports/clock.js";
 import { type Described, demand, type ItemCommand, keysOf } from "../../redis/commands/command.js";
 import { itemCommand } from "../../redis/commands/item-commands.js";
-import type { ScriptMessage } from "../../redis/step-scripts.js";
 import { LocalCall, type StepCall, type StepResult, type Watched } from "../../redis/steps.js";
 import { type Args, crossSlot, integerOf, textOf, withPrefix } from "../../redis/types/args.js";
 import { type ErrorReply, encodedBytes, errorReply, type Reply } from "../../resp/reply.js";
 import type { RespVersion } from "../../resp/reply-writer.js";
 import type { CacheService } from "../../service/cache-service.js";
-import type { DirectCall } from "../../service/direct-call.js";
-import type { FastPath } from "../../service/fast-path.js";
 import type { ImportGate } from "../../service/import/import-gate.js";
 import type { OneSlots } from "../../service/one-slots.js";
 import type { ReadYourWrites } from "../../service/read-your-writes.js";
-import type { Caller, RequestQueue } from "../../service/request-context.js";
+import type { Caller, ExecuteOptions, RequestQueue } from "../../service/request-context.js";
+import type { Completion, SentRequest, Writer } from "./completion.js";
 import { readUnusedDatabase, type UnusedDatabaseParts } from "./database/unused-database.js";
 import type { Databases } from "./databases.js";
 import { readLong } from "./long-reads.js";
 import { andThen, type MaybeAsync } from "./maybe-async.js";
 import type { Facts, NamespaceFacts } from "./namespace-facts.js";
-import type { Published } from "./peers.js";
-import type { Notifications } from "./push/notifications.js";
 import { knowsOwnChanges, type Tracker, type Tracking } from "./push/tracking.js";
 import { relayStep } from "./relayed-steps.js";
 
 /** The parts of a client that matter here. */
-export type DataClient = {
+export type DataClient = Writer & {
   readonly version: RespVersion;
   readonly namespace: string;
   /** A `cluster` client routes its own requests, and is redirected if it picks the wrong node. */
   readonly kind: "cluster" | "proxy";
   /** Client-side caching state; undefined if the client has not enabled tracking. */
   readonly tracker: Tracker | undefined;
-  /** Why the client may not write to a namespace. Writes are allowed by default. */
-  denial?(action: "write", namespace: string): ErrorReply | undefined;
   /** Called with a result's size as soon as it arrives, even before it can be sent. */
   received?(bytes: number): void;
   /** The client's read and write history; undefined if it reads only from primaries. */
   readonly readYourWrites?: ReadYourWrites;
-  /** Records a completed write, for WAIT and read-your-writes. @param map the map's version */
-  noteWrite?(namespace: string, slot: Slot, shard: number, sequence: number, map: number): void;
   /** The read mode outside transactions and scripts. Defaults to the namespace's mode. */
   readonly readMode?: ReadMode | undefined;
   /** Whether it enabled replica reads: READONLY. */
@@ -81,8 +71,7 @@ export type DataClient = {
 export type DataOptions = {
   readonly engine: UnusedDatabaseParts["engine"];
   readonly tracking: Pick<Tracking, "sends">;
-  readonly publish: (message: Published) => void;
-  readonly notifications: Pick<Notifications, "announce">;
+  readonly completion: Completion;
   readonly cache: Pick<CacheService, "execute">;
   readonly databases: Pick<Databases, "begin" | "isUnused" | "configOf">;
   readonly slots: OneSlots;
@@ -94,7 +83,8 @@ export type DataOptions = {
   readonly map: () => ShardMap;
   readonly clusterVersion: () => number;
   readonly facts: NamespaceFacts;
-  readonly direct: Pick<FastPath, "leads" | "meter" | "start">;
+  /** Whether this node is the slot's primary, and has served it. */
+  readonly leads: (slot: Slot) => boolean;
   /** The cluster port of another node; see {@link Peers.addressOf}. */
   readonly addressOf: (node: NodeId) => string | undefined;
   /** Incremented whenever a local request has to wait before taking effect. */
@@ -129,10 +119,7 @@ export type StepHow = {
   readonly keeps?: boolean;
   /** Whether replicas may serve the step, subject to the client's read mode. */
   readonly isForReplicas?: boolean;
-  /** The metric labels of commands that are separate requests. Defaults to a single `step`. */
-  readonly operations?: readonly OperationLabel[];
-  /** Receives each script's deferred messages, with the script's position in the step. */
-  readonly defer?: (at: number, publish: () => void) => void;
+  readonly defer?: SentRequest["defer"];
 };
 
 /** An error of the cluster, as opposed to an error reply that Redis would give, too. */
@@ -142,18 +129,13 @@ export type StepResponse =
   | { readonly isAborted: boolean; readonly replies: readonly Reply[] }
   | (ErrorReply & Partial<Rejection>);
 
-/** A step in flight. The client may select another database or stop tracking meanwhile. */
-type SentStep = Pick<DataClient, "namespace" | "tracker"> & {
+type SentStep = SentRequest & {
   readonly client: DataClient;
-  readonly slot: Slot;
   readonly how: StepHow;
   readonly call: LocalCall;
-  /** Whether the result lists the keys, for a client with a cache of its own. */
-  readonly isKept: boolean;
-  /** Only for a step that several requests share. */
-  readonly sentAt: number | undefined;
-  readonly answered: ReturnType<Tracking["sends"]> | undefined;
 };
+
+type Routing = Pick<ExecuteOptions, "readYourWrites" | "caller" | "queue" | "isRepeated">;
 
 const noWatches: readonly Watched[] = [];
 const versionNeeded = 2;
@@ -208,9 +190,8 @@ export class Data {
     // Only primaries know the blocked clients.
     const isForReplicas = isRead && client.readMode !== "linearizable" && turn === undefined;
     const keeps = isRead && isTracked;
-    const operations = [command.operation];
     const send = (work: StepCall["work"]): MaybeAsync<StepResponse> =>
-      this.step(client, key, { work, isRead, keeps, isForReplicas, turn, repeats, operations });
+      this.step(client, key, { work, isRead, keeps, isForReplicas, turn, repeats });
     const isInParts = command.isLong === true && !isRelayed(client, facts);
     if (isInParts && facts.clusterVersion >= partsSince) return readLong(args, send);
     return andThen(send(commandsOf([args])), onlyReply);
@@ -237,20 +218,20 @@ export class Data {
 
   /** Relays a step to an import's source server. */
   async #relay(client: DataClient, key: Uint8Array, how: StepHow): Promise<StepResponse> {
-    const { imports, clock, tracking } = this.options;
+    const { imports, clock, tracking, completion } = this.options;
     const { version, namespace, tracker } = client;
-    const { work, isRead, watched = [], keeps, turn } = how;
+    const { work, isRead, watched = [], keeps, turn, defer } = how;
     const moved = key.length === 0 ? undefined : this.redirection(client, key);
     if (moved !== undefined) return moved;
     const read = keeps ? readBy(work) : [];
-    const answered = tracker && keeps ? tracking.sends(tracker, namespace, read) : undefined;
+    const onResponse = tracker && keeps ? tracking.sends(tracker, namespace, read) : undefined;
     const written = writtenBy(work);
     const deadline = after(clock.now(), limits.defaultDeadlineMs);
     const step = { version, namespace, key, work, watched, written, isRead, deadline };
     const isOneSlot = this.options.slots.homeOf(namespace) !== undefined;
     const response = await relayStep(imports, { ...step, isOneSlot, waitMs: turn?.waitMs });
     if (response === undefined || response instanceof CacheError) {
-      answered?.();
+      onResponse?.();
       return response === undefined ? this.#stepHere(client, key, how) : errorOf(response);
     }
     // A tracking client is notified of a change once the importer has copied it.
@@ -261,16 +242,17 @@ export class Data {
       isNew: false,
       ttlMs: -1,
     }));
-    answered?.({ record: { shard: 0 as ShardId, sequence: noSequence }, isChanged: false, seen });
-    if (tracker && !tracker.isNoLoop && !isRead) tracker.changed.push({ namespace, keys: written });
-    const replies = response.replies.map(encodedReply);
-    const denied = this.#publish(client, response.messages, isRead, how.defer);
-    return denied ?? { isAborted: response.isAborted, replies };
+    const { isAborted, replies, messages } = response;
+    const slot = slotOf(key);
+    const sent = { client, namespace, tracker, slot, isRead, written, onResponse, defer };
+    const effects = { isChanged: !isRead, seen, events: [], messages };
+    const denied = completion.apply(sent, undefined, effects);
+    return denied ?? { isAborted, replies: replies.map(encodedReply) };
   }
 
   #stepHere(client: DataClient, key: Uint8Array, how: StepHow): MaybeAsync<StepResponse> {
     const { namespace, tracker } = client;
-    const { work, isRead, keeps = false, watched = noWatches } = how;
+    const { work, isRead, keeps = false, watched = noWatches, defer } = how;
     const facts = this.options.facts.of(namespace);
     // A script without keys may run anywhere.
     const isKeyless = key.length === 0 && work.kind === "script" && work.keys.length === 0;
@@ -292,161 +274,99 @@ export class Data {
     const rejection = tooLongForStep(call.length, present);
     if (rejection !== undefined) return rejection;
     const { tracking } = this.options;
-    const answered =
+    const onResponse =
       tracker && isKept
         ? tracking.sends(tracker, namespace, keeps ? readBy(work) : undefined)
         : undefined;
-    const sentAt = (how.operations?.length ?? 0) > 1 ? this.options.clock.now() : undefined;
     const slot = facts.slotOf(key);
-    const sent = { client, slot, namespace, tracker, how, call, isKept, answered, sentAt };
-    const request = requestOf(client, key, how, call);
-    const response =
+    // Only the step knows the keys that a script or an option names.
+    const written = isKept || tracker === undefined ? undefined : writtenBy(work);
+    const sent = {
+      client,
+      namespace,
+      tracker,
+      slot,
+      isRead,
+      written,
+      onResponse,
+      defer,
+      how,
+      call,
+    };
+    const { readYourWrites, queue } = client;
+    const response = this.ask(
+      requestOf(client, key, how, call),
       how.repeats === undefined
-        ? this.ask(request, client.readYourWrites, how.turn?.caller, client.queue)
-        : this.#route(request, { readYourWrites: client.readYourWrites, isRepeated: true });
-    return response instanceof Promise
-      ? this.#receiveLater(sent, response)
-      : this.#receive(sent, response);
-  }
-
-  #receiveLater(sent: SentStep, response: Promise<DataReply | CacheError>): Promise<StepResponse> {
-    return response.then((late) => this.#receive(sent, late));
+        ? { readYourWrites, caller: how.turn?.caller, queue }
+        : { readYourWrites, isRepeated: true },
+    );
+    return andThen(response, (ended) => this.#receive(sent, ended));
   }
 
   #receive(sent: SentStep, response: DataReply | CacheError): MaybeAsync<StepResponse> {
     if (response instanceof CacheError || response.kind !== "step") {
-      sent.answered?.();
+      sent.onResponse?.();
       if (response instanceof CacheError) return errorOf(response);
       return errorReply("ERR unexpected response from the shard");
     }
     const result = sent.call.resultOf(response.result);
     for (const { length } of result.replies) sent.client.received?.(length);
-    this.#meterShared(sent, result.replies.length);
     const mayPush = sent.tracker !== undefined || result.messages.length + result.events.length > 0;
     if (!mayPush) return this.#conclude(sent, response.fence, result);
     // Push messages must follow the reply, which needs its place in the client's queue first.
     return Promise.resolve().then(() => this.#conclude(sent, response.fence, result));
   }
 
-  /** The service has counted only the first of the requests that share a step. */
-  #meterShared({ how, namespace, sentAt }: SentStep, count: number): void {
-    if (sentAt === undefined) return;
-    const { clock, direct } = this.options;
-    const ms = clock.now() - sentAt;
-    for (const label of how.operations?.slice(1, count) ?? []) direct.meter(namespace, label, ms);
-  }
-
-  /** Passes on the invalidations, events and messages of a step, and returns its replies. */
   #conclude(sent: SentStep, fence: ReplyFence, result: StepResult): MaybeAsync<StepResponse> {
-    const { client, namespace, tracker, how, isKept, answered } = sent;
-    const { work, isRead, watched = noWatches, keeps = false, defer } = how;
-    const { isAborted, replies, isChanged, seen, elsewhere, messages, events } = result;
+    const { work, isRead, watched = noWatches, keeps = false } = sent.how;
+    const { isAborted, replies, elsewhere } = result;
     if (elsewhere !== undefined && work.kind === "script") {
-      answered?.();
+      sent.onResponse?.();
       // The script declared no keys, so its first command determined its slot.
       const again = { ...work, home: elsewhere };
-      return this.step(client, elsewhere, { work: again, isRead, watched, keeps });
+      return this.step(sent.client, elsewhere, { work: again, isRead, watched, keeps });
     }
-    const { shard, sequence } = fence;
-    answered?.({ record: { shard, sequence: sequence as Sequence }, isChanged, seen });
-    if (tracker && !tracker.isNoLoop && isChanged) {
-      // Only the step knows the keys that a script or an option names.
-      const changed = seen.filter((one) => one.version === 0).map((one) => one.key);
-      tracker.changed.push({ namespace, keys: isKept ? changed : writtenBy(work) });
-    }
-    if (isChanged) client.noteWrite?.(namespace, sent.slot, shard, sequence, fence.mapVersion);
-    for (const event of events) this.options.notifications.announce(namespace, event);
-    const denied = messages.length > 0 ? this.#publish(client, messages, isRead, defer) : undefined;
+    const denied = this.options.completion.apply(sent, fence, result);
     return denied ?? { isAborted, replies: replies.map(encodedReply) };
   }
 
-  /** Sends the messages of scripts, or returns why the client may not. */
-  #publish(
-    client: DataClient,
-    messages: readonly ScriptMessage[],
-    isRead: boolean,
-    defer: StepHow["defer"],
-  ): ErrorReply | undefined {
-    const { namespace } = client;
-    // Readers may run read-only scripts, but publishing is a write.
-    const denied = isRead && messages.length > 0 ? client.denial?.("write", namespace) : undefined;
-    if (denied !== undefined) return denied;
-    for (const { at, ...one } of messages) {
-      const send = (): void => void this.options.publish({ ...one, namespace });
-      if (defer === undefined) send();
-      else defer(at, send);
-    }
-    return undefined;
-  }
-
   /** Sends a request to the shard that it belongs to. */
-  ask(
-    request: DataRequest,
-    readYourWrites?: ReadYourWrites,
-    caller?: Caller,
-    queue?: RequestQueue,
-  ): MaybeAsync<DataReply | CacheError> {
-    // It must not overtake queued requests.
-    const started = queue?.isRunning ? undefined : this.options.direct.start(request);
-    const reply = started?.reply;
-    if (reply === undefined)
-      return this.#route(request, { readYourWrites, caller, queue, started });
-    readYourWrites?.answered(request, reply);
-    return reply;
-  }
-
-  #route(request: DataRequest, routing: Routing): MaybeAsync<DataReply | CacheError> {
+  ask(request: DataRequest, routing: Routing = {}): MaybeAsync<DataReply | CacheError> {
+    const { cache, clock } = this.options;
+    const options = {
+      deadline: after(clock.now(), limits.defaultDeadlineMs + waitMsOf(request)),
+      mayForward: true,
+      epoch: 0,
+      // Most Redis clients do not retry errors, so their requests wait out a failover here.
+      ownerWaitMs: limits.ownerWaitOfLoadsMs,
+      mayTakeLong: true,
+      readYourWrites: routing.readYourWrites,
+      caller: routing.caller,
+      queue: routing.queue,
+      isRepeated: routing.isRepeated,
+    };
     let response: DataReply | CacheError | undefined;
     let resolveLater: ((late: DataReply | CacheError) => void) | undefined;
-    const respond = (executed: Executed): void => {
+    const respond: Respond = (executed) => {
       response = executed.ok ? executed.reply : executed.error;
       resolveLater?.(response);
     };
-    this.execute(request, routing.readYourWrites, respond, routing);
+    cache.execute(request, options, (executed) => {
+      const { databases } = this.options;
+      const isUnknown = !executed.ok && executed.error.code === "UNKNOWN_NAMESPACE";
+      if (!isUnknown || !databases.isUnused(request.namespace)) respond(executed);
+      else if (request.kind === "get" || (request.kind === "step" && request.isRead)) {
+        readUnusedDatabase(request, this.options, respond);
+      } else {
+        void databases.begin(request.namespace).then((exists) => {
+          if (exists) cache.execute(request, options, respond);
+          else respond(executed);
+        });
+      }
+    });
     if (response !== undefined) return response;
     return new Promise((resolve) => {
       resolveLater = resolve;
-    });
-  }
-
-  /**
-   * @param readYourWrites the connection's session state, which records what this reads or changes
-   */
-  execute(
-    request: DataRequest,
-    readYourWrites: ReadYourWrites | undefined,
-    respond: (executed: Executed) => void,
-    { caller, queue, started, isRepeated }: Routing = {},
-  ): void {
-    const { cache, clock, databases } = this.options;
-    const deadline = after(clock.now(), limits.defaultDeadlineMs + waitMsOf(request));
-    // Most Redis clients do not retry errors, so their requests wait out a failover here.
-    const options = {
-      deadline,
-      mayForward: true,
-      epoch: 0,
-      readYourWrites,
-      ownerWaitMs: limits.ownerWaitOfLoadsMs,
-      mayTakeLong: true,
-      caller,
-      queue,
-      started,
-      isRepeated,
-    };
-    cache.execute(request, options, (executed) => {
-      const isUnknown = !executed.ok && executed.error.code === "UNKNOWN_NAMESPACE";
-      if (!isUnknown || !databases.isUnused(request.namespace)) {
-        respond(executed);
-        return;
-      }
-      if (request.kind === "get" || (request.kind === "step" && request.isRead)) {
-        readUnusedDatabase(request, this.options, respond);
-        return;
-      }
-      void databases.begin(request.namespace).then((isThere) => {
-        if (isThere) cache.execute(request, { ...options, started: undefined }, respond);
-        else respond(executed);
-      });
     });
   }
 
@@ -484,14 +404,6 @@ export class Data {
   }
 }
 
-type Routing = {
-  readonly readYourWrites?: ReadYourWrites | undefined;
-  readonly caller?: Caller | undefined;
-  readonly queue?: RequestQueue | undefined;
-  readonly started?: DirectCall | undefined;
-  readonly isRepeated?: boolean;
-};
-
 function isRelayed({ isImporter }: DataClient, facts: Facts): boolean {
   return isImporter !== true && facts.isRelayed;
 }
@@ -503,7 +415,7 @@ function encodedReply(bytes: Uint8Array): Reply {
 function requestOf(
   client: DataClient,
   key: Uint8Array,
-  { isRead, turn, repeats, isForReplicas, operations }: StepHow,
+  { isRead, turn, repeats, isForReplicas }: StepHow,
   call: LocalCall,
 ): StepRequest {
   return {
@@ -511,7 +423,6 @@ function requestOf(
     namespace: client.namespace,
     key,
     call,
-    operation: operations?.[0],
     isRead,
     // Losing an imported value in a failover would restore its previous value.
     writeConcern: client.isImporter ? "insync" : undefined,

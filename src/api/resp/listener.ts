@@ -42,6 +42,7 @@ import { isVisible } from "./client-visibility.js";
 import { ClusterView } from "./cluster-view.js";
 import { CommandStats } from "./command-stats.js";
 import { lineOf } from "./commands/client.js";
+import { Completion } from "./completion.js";
 import { Connection, type SharedParts } from "./connection.js";
 import { Data } from "./data.js";
 import { type Database, Databases } from "./databases.js";
@@ -292,7 +293,7 @@ export class RedisListener {
 
   #createServices(): Services {
     const { node, cache, admin, invalidations, clock, slots } = this.#options;
-    const { advertised, version, imports } = this.#options;
+    const { advertised, version, imports, plain } = this.#options;
     const { self, calls, bootId } = node;
     const map = () => node.map();
     const clusterVersion = () => node.state.clusterVersion;
@@ -309,8 +310,10 @@ export class RedisListener {
     const notifications = new Notifications({ databases, slots, pubsub });
     node.options.engine.listen(notifications);
     const stats = new CommandStats(this.#rejections);
+    const publish = (message: Published): void => void pubsub.send([message]);
+    const completion = new Completion({ stats, meter: plain.meter, notifications, publish });
     const data = new Data({
-      notifications,
+      completion,
       ...shared,
       engine: node.options.engine,
       cache,
@@ -323,11 +326,10 @@ export class RedisListener {
         slots,
         hasEventSubscribers: () => pubsub.remote.hasEventSubscribers(),
       }),
-      direct: this.#options.plain,
+      leads: (slot) => plain.leads(slot),
       processName: `wait-${bootId}`,
       slots,
       tracking,
-      publish: (published) => pubsub.send([published]),
       addressOf: (id) => peers.addressOf(id),
       isThrottled: () => node.isThrottled,
       writesInWait: () => node.writesInWait,
@@ -347,6 +349,7 @@ export class RedisListener {
     return {
       ...parts,
       data,
+      completion,
       keyspace,
       cluster,
       readiness,

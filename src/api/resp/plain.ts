@@ -17,6 +17,7 @@ import { andThen, type MaybeAsync } from "./maybe-async.js";
 import type { Facts } from "./namespace-facts.js";
 import { knowsOwnChanges } from "./push/tracking.js";
 
+const changeOnly = { isChanged: true, seen: [], events: [], messages: [] };
 const always = { kind: "none" } as const;
 
 /** The cluster version that introduced steps. */
@@ -32,7 +33,7 @@ export function runNative(
   args: Args,
   facts: Facts,
 ): MaybeAsync<Reply> | undefined {
-  const { tracker, namespace } = client;
+  const { tracker, namespace, readYourWrites } = client;
   const isWrite = command.writes === true;
   if (command.operation === "step" || facts.isRelayed || client.isImporter) return undefined;
   // Only a step reports what client-side caches and keyspace notifications need.
@@ -42,21 +43,19 @@ export function runNative(
   if (command.operation === "delete" && !isNativeDelete(command, facts)) return undefined;
   const request = plainRequest(command.name, args, client);
   if (request === undefined) return undefined;
-  const { data } = client.services;
+  const { data, completion } = client.services;
   const key = args[1] ?? emptyBytes;
   const isForReplicas = request.kind === "get" && request.readMode !== "linearizable";
   const moved = data.redirection(client, key, isForReplicas);
   if (moved !== undefined) return moved;
-  return andThen(data.ask(request, client.readYourWrites), (response) => {
+  return andThen(data.ask(request, { readYourWrites }), (response) => {
     const reply = plainReply(response);
     if (reply === undefined) return data.run(client, command, args);
-    if (!isWrite) return reply;
-    if ("fence" in response) {
-      const { shard, sequence, mapVersion } = response.fence;
-      client.noteWrite(namespace, facts.slotOf(key), shard, sequence, mapVersion);
-    }
-    if (tracker?.isNoLoop === false) tracker.changed.push({ namespace, keys: [key] });
-    return reply;
+    // A SET whose condition fails replies with null.
+    if (!isWrite || reply === null || !("fence" in response)) return reply;
+    const slot = facts.slotOf(key);
+    const sent = { client, namespace, tracker, slot, isRead: false, written: [key] };
+    return completion.apply(sent, response.fence, changeOnly) ?? reply;
   });
 }
 

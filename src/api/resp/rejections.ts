@@ -16,7 +16,7 @@ export type RejectionsOptions = {
 };
 
 /** The known details of a rejected request. */
-export type Rejected = {
+type Rejected = {
   readonly command?: string | undefined;
   readonly namespace?: string | undefined;
 };

@@ -5,7 +5,6 @@
 import type { Problem } from "../../model/argument-check.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { Slot } from "../../model/ids.js";
-import type { OperationLabel } from "../../model/step.js";
 import type { Reply } from "../../resp/reply.js";
 import { type Args, crossSlot, textOf, unsupported, upper, wrongArity } from "../types/args.js";
 import type { Items } from "../types/items.js";
@@ -44,6 +43,8 @@ export type CommandGroup =
 /** How a database finds the slot of a key. */
 export type SlotOf = (key: Uint8Array) => Slot;
 
+type OperationLabel = "get" | "set" | "increment" | "delete" | "step";
+
 export type Described = {
   /** In lower case. */
   readonly name: string;
@@ -55,6 +56,8 @@ export type Described = {
   readonly keys?: KeyIndexes | undefined;
   /** Whether it may change items. */
   readonly writes?: boolean | undefined;
+  /** Its label in request metrics. Absent for commands that access no item. */
+  readonly operation?: OperationLabel | undefined;
   /** The arity of each subcommand, keyed by lowercase name. */
   readonly parts?: Readonly<Record<string, number>> | undefined;
   /**
@@ -80,7 +83,7 @@ export type ItemCommand = Described & {
   readonly spread?: "list" | "sum" | "ok" | undefined;
   /** Whether its lookups count as hits or misses. Default: unless it writes. */
   readonly reads: boolean;
-  /** Its label in request metrics. Default: `step`. */
+  /** Default: `step`. */
   readonly operation: OperationLabel;
 };
 

@@ -336,14 +336,7 @@ function httpServer(
 
 function redisListener(
   config: NodeConfig,
-  {
-    forwarder,
-    data,
-    slots,
-    backend,
-    cacheFor,
-    fastPathFor,
-  }: NodeServices<messages.v1.OriginWorker>,
+  { forwarder, data, slots, backend, fastPathFor }: NodeServices<messages.v1.OriginWorker>,
   {
     startUp,
     tls,
@@ -357,7 +350,6 @@ function redisListener(
     ...parts,
     ...data,
     slots,
-    cache: cacheFor("redis"),
     plain: fastPathFor("redis"),
     forwarder,
     statistics: backend.statistics,

@@ -4,13 +4,13 @@
 
 import { after, earlier, type Instant } from "../../base/time.js";
 import type { CallOutcome } from "../../driver/peer-calls.js";
+import type { Respond } from "../../driver/shard/shard-call.js";
 import { skipTags, type TagProbe } from "../../driver/shard/tag-skipping.js";
 import { type NodeId, type ShardId, slot } from "../../model/ids.js";
 import type { Shard, SlotRange } from "../../model/shard-map.js";
 import { hashedTag, tagHomeOf, tagSkipsSince } from "../../model/tag-skips.js";
 import type { CacheService } from "../cache-service.js";
 import type { DataNode } from "../data-node.js";
-import { DirectCall } from "../direct-call.js";
 import type { ExecuteOptions } from "../request-context.js";
 import { hasFailed, resendTimer } from "../resends.js";
 import {
@@ -163,17 +163,16 @@ export class FanOut {
     const isDelivered = (shard: ShardId, achieved: number): boolean =>
       !concernsOthers && this.#observer.isDelivered(shard, achieved, now);
     const log = (slots: SlotRange, epoch: number, tags: readonly string[], at: number): void => {
-      const route = (started?: DirectCall): void => {
-        const options = { deadline, mayForward, epoch: mayForward ? anyEpoch : epoch, started };
+      const route = (isRepeated: boolean): void => {
+        const options = { deadline, mayForward, epoch: mayForward ? anyEpoch : epoch, isRepeated };
         this.#route(request, slots, options, (part) => heard(part, slots, at));
       };
-      const call = new DirectCall(now, deadline);
-      if (!mayStart || !call.start(node, { slots, ...request, tags }, epoch)) {
-        route();
-        return;
-      }
-      call.listen((executed) => {
-        if (!executed.ok) return route(call);
+      const respond: Respond = (executed) => {
+        if (!executed.ok) {
+          // The shard may be in the middle of a role change.
+          node.timers.soon(() => route(executed.error.outcome === "indeterminate"));
+          return;
+        }
         const part = partOf(map, slots, executed);
         const isSameMap = executed.reply.fence.mapVersion === map.mapVersion;
         heard(
@@ -181,7 +180,10 @@ export class FanOut {
           slots,
           at,
         );
-      });
+      };
+      const shard = map.shards[map.slotTable[slots.lo] ?? -1];
+      const driver = mayStart && shard?.epoch === epoch ? node.shard(shard.id) : undefined;
+      if (!driver?.execute({ slots, ...request, tags }, { now, deadline, respond })) route(false);
     };
     const probe = mayStart && maySkip ? this.#probeOf(request, isBarrier, now) : undefined;
     parts.forEach(({ epoch, slots }, at) => {

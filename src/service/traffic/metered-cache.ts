@@ -3,7 +3,6 @@
 
 import type { Respond } from "../../driver/shard/shard-call.js";
 import type { DataRequest } from "../../model/data-request.js";
-import { labelOf } from "../../model/data-request.js";
 import type { Clock } from "../../ports/clock.js";
 import type { ClientCache } from "../client-cache.js";
 import type { InvalidationService } from "../invalidation/invalidation.js";
@@ -23,8 +22,7 @@ export class MeteredCache implements ClientCache {
 
   execute(request: DataRequest, options: ExecuteOptions, respond: Respond): void {
     const startedAt = this.#clock.now();
-    const { namespace } = request;
-    const kind = labelOf(request);
+    const { kind, namespace } = request;
     this.#cache.execute(request, options, (executed) => {
       const code = executed.ok ? undefined : executed.error.code;
       this.#meter.of(kind, namespace).add(this.#clock.now() - startedAt, code);

@@ -30,12 +30,12 @@ export class MeteredRequests {
   }
 
   /** @param code the error code, if the request failed */
-  add(milliseconds: number, code: ErrorCode | undefined): void {
+  add(milliseconds: number, code: ErrorCode | undefined, count = 1): void {
     if (code !== undefined && !redirections.has(code)) {
-      this.failures++;
+      this.failures += count;
       this.failureCode = code;
     }
-    this.latencies.add(milliseconds);
+    this.latencies.add(milliseconds, count);
   }
 }
 

@@ -4,13 +4,15 @@
 import { connect as dial } from "node:net";
 import { afterAll, afterEach, beforeAll, expect, it, vi } from "vitest";
 import { TurnShare } from "../../../src/api/admission/turn-share.js";
+import { CommandStats } from "../../../src/api/resp/command-stats.js";
 import { Data } from "../../../src/api/resp/data.js";
 import { utf8 } from "../../../src/base/bytes.js";
 import { Random } from "../../../src/base/random.js";
 import { ShardResponses } from "../../../src/driver/shard/shard-responses.js";
 import { slotOf } from "../../../src/model/slot.js";
-import { allItemCommands } from "../../../src/redis/commands/item-commands.js";
+import { allItemCommands, itemCommand } from "../../../src/redis/commands/item-commands.js";
 import { type CacheClient, connect } from "../../../src/sdk/index.js";
+import { MeteredRequests } from "../../../src/service/traffic/request-meter.js";
 import { eventually } from "../../eventually.js";
 import { Connection } from "../../redis/differential/connection.js";
 import { execute } from "../../redis/differential/execute.js";
@@ -180,6 +182,62 @@ it.each(Object.keys(families))("%s commands have equal command statistics", asyn
     }
   }
   expect(String(expected)).toContain("cmdstat_");
+});
+
+/** Runs the action, and returns the label of each Redis request that it adds to the metrics. */
+async function metered(action: () => Promise<unknown>): Promise<string[]> {
+  using add = vi.spyOn(MeteredRequests.prototype, "add");
+  await action();
+  return add.mock.calls.flatMap(([, code, count = 1], at) => {
+    const { door, operation } = add.mock.contexts[at] as MeteredRequests;
+    return door === "redis" ? new Array(count).fill(code ? `${operation} ${code}` : operation) : [];
+  });
+}
+
+it.each(Object.keys(families))("%s commands count as one request each", async (group) => {
+  const keys = Array.from({ length: 30 }, (_, at) => `spread:${at}`);
+  const spread = ["MSET", "MGET", "EXISTS", "DEL"].map((name) => [name, ...keys]);
+  const commands = [...commandsOf(group), ...spread];
+  const expected = commands.map(([name]) => itemCommand(utf8(String(name)))?.operation).sort();
+  for (const node of nodes) {
+    for (const mode of ["alone", "pipelined"] as const) {
+      const labels = await metered(() => run(node, mode, commands));
+      const operations = labels.map((label) => label.split(" ")[0]).sort();
+      expect(operations, `${mode} on ${node.running.node.self}`).toEqual(expected);
+    }
+  }
+});
+
+it.each([
+  [[["MULTI"], ["INCR", "metered"], ["GET", "metered"], ["EXEC"]], ["step"]],
+  [[["MULTI"], ["INCR", "metered"], ["GET", "elsewhere"], ["EXEC"]], ["step"]],
+  [[["EVAL", "return redis.call('GET', 'metered')", 0]], ["step"]],
+  [[["HOLDFAST.LIMIT", "limited", 5, "1m"], ["PING"], ["WAIT", 0, 0]], ["step"]],
+  [[["SET", "k".repeat(100_000), 1]], ["set KEY_TOO_LARGE"]],
+])(
+  "meters transactions, scripts and failures alike on all nodes (%#)",
+  async (requests, labels) => {
+    for (const node of nodes) {
+      using client = open(node);
+      expect(await metered(() => client.pipeline(requests))).toEqual(labels);
+    }
+  },
+);
+
+it("logs slow commands without taking them out of their batch", async () => {
+  vi.spyOn(CommandStats.prototype, "isSlow").mockReturnValue(true);
+  const steps = vi.spyOn(Data.prototype, "step");
+  for (const node of nodes) {
+    using client = open(node);
+    await client.call("CONFIG", "SET", "slowlog-log-slower-than", 1000);
+    await eventually(async () => {
+      steps.mockClear();
+      await client.call("HGET", "slow", "field");
+      expect(steps).not.toHaveBeenCalled();
+    });
+    const [entry] = (await client.call("SLOWLOG", "GET", 1)) as unknown[][];
+    expect(entry?.[3]).toEqual(["HGET", "slow", "field"]);
+  }
 });
 
 it("runs writes in batches while nobody subscribes to keyspace events", async () => {

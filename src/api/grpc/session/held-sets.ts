@@ -10,7 +10,6 @@ import type { Sequence, ShardId } from "../../../model/ids.js";
 import type { MeteredRequests } from "../../../service/traffic/request-meter.js";
 
 export type HeldSetsParts = {
-  readonly soon: (work: () => void) => void;
   readonly now: () => Instant;
   /** @param achieved the number of replicas that have the write */
   readonly stored: (tag: number, version: Sequence, achieved: number) => void;
@@ -30,10 +29,6 @@ export class HeldSets implements Waiter {
   readonly #shards: (ShardFastPath | undefined)[] = [];
   readonly #meters: (MeteredRequests | undefined)[] = [];
   readonly #freeTickets: number[] = [];
-  /** Released sets that began together and are not counted yet. */
-  #uncounted = 0;
-  #uncountedSince: Instant = longAgo;
-  #uncountedIn: MeteredRequests | undefined;
 
   constructor(parts: HeldSetsParts) {
     this.#parts = parts;
@@ -57,16 +52,14 @@ export class HeldSets implements Waiter {
 
   release(version: Sequence, ticket: number): void {
     const shard = this.#shards[ticket];
-    this.#count(this.#meters[ticket], this.#since[ticket] ?? longAgo);
-    const tag = this.#remove(ticket);
+    const tag = this.#complete(ticket, undefined);
     if (tag === nobody || shard === undefined) return;
     this.#parts.stored(tag, version, shard.replica.achieved(version));
   }
 
   fail(error: CacheError, ticket: number): void {
     const shard = this.#shards[ticket];
-    this.#meters[ticket]?.add(this.#parts.now() - (this.#since[ticket] ?? longAgo), error.code);
-    const tag = this.#remove(ticket);
+    const tag = this.#complete(ticket, error);
     if (tag !== nobody && shard !== undefined) this.#parts.failed(tag, error, shard.shard);
   }
 
@@ -85,8 +78,9 @@ export class HeldSets implements Waiter {
     this.open = 0;
   }
 
-  /** Returns its tag. */
-  #remove(ticket: number): number {
+  /** Counts and removes a set, and returns its tag. */
+  #complete(ticket: number, error: CacheError | undefined): number {
+    this.#meters[ticket]?.add(this.#parts.now() - (this.#since[ticket] ?? longAgo), error?.code);
     const tag = this.#tags[ticket] ?? nobody;
     this.#tags[ticket] = nobody;
     // A stream may outlive the replica of a shard.
@@ -95,17 +89,4 @@ export class HeldSets implements Waiter {
     if (tag !== nobody) this.open--;
     return tag;
   }
-
-  #count(meter: MeteredRequests | undefined, since: Instant): void {
-    if (this.#uncounted === 0) this.#parts.soon(this.#updateMeter);
-    else if (since !== this.#uncountedSince || meter !== this.#uncountedIn) this.#updateMeter();
-    this.#uncountedSince = since;
-    this.#uncountedIn = meter;
-    this.#uncounted++;
-  }
-
-  readonly #updateMeter = (): void => {
-    this.#uncountedIn?.latencies.add(this.#parts.now() - this.#uncountedSince, this.#uncounted);
-    this.#uncounted = 0;
-  };
 }

@@ -137,7 +137,6 @@ export class RequestStream {
     const envelope = { node: backend.self, mapVersion: () => backend.map().mapVersion };
     this.#out = new OutgoingFrames(stream, envelope, soon, () => this.#resume());
     this.#held = new HeldSets({
-      soon,
       now: () => context.clock.now(),
       stored: (tag, version, achieved) => {
         writeStored(this.#out.results, tag, resultStatus.stored, version, achieved);

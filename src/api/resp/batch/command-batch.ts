@@ -3,6 +3,7 @@
 // the lease is checked last. Commands for other primaries form a run (pending-run.ts). The first
 // command that needs more stays in the input, for command-pipeline.ts. Hot path: bench:mix.
 
+import { performance } from "node:perf_hooks";
 import { viewOf } from "../../../base/byte-ranges.js";
 import { bytesEqual } from "../../../base/bytes.js";
 import { lapsed, lapsedRead } from "../../../driver/shard/refusals.js";
@@ -18,6 +19,7 @@ import type { RequestParser } from "../../../resp/request-parser.js";
 import type { RunForwarder } from "../../../service/batch/run-forwarder.js";
 import type { RateLimiter } from "../../admission/rate-limiter.js";
 import { type Client, isClientCommand } from "../client.js";
+import { callOf } from "../command-stats.js";
 import { errorOf } from "../data.js";
 import type { Facts } from "../namespace-facts.js";
 import { mayJoin } from "../shared-steps.js";
@@ -30,8 +32,8 @@ const weightMax = 256;
 const commandWeight = 4;
 const bytesMax = 256 * 1024;
 const forwardedBytesMax = 16 * 1024;
-/** Operations are not timed individually, so none runs here if the slow log might want it. */
-const slowUsMin = 5000;
+/** No operation of a batch takes longer, so only a stricter slow log needs them timed. */
+const operationMsMax = 5;
 /** More writes to one collection are better joined into one record than replicated one by one. */
 const sameKeyWritesMax = 3;
 
@@ -58,9 +60,6 @@ export class CommandBatch {
   #firstNumber = 0;
   #mayRead = false;
   #mayWrite = false;
-  /** The commands that were served here. Only the first `#servedCount` are valid. */
-  readonly #served: Candidate[] = [];
-  #servedCount = 0;
   #lastKey: Uint8Array | undefined;
   #sameKeyWrites = 0;
 
@@ -105,8 +104,9 @@ export class CommandBatch {
     let run = this.#run;
     this.#run = undefined;
     this.#earlier = undefined;
-    if (executor.end()) this.#count(client);
-    else {
+    const hasLease = executor.end();
+    client.services.completion.endBatch(client.namespace, hasLease ? batch.eachMs : undefined);
+    if (!hasLease) {
       // Local writes have taken effect, so only the operations after the last one can run again.
       writer.cut(written);
       this.#fail(client, view, start, writesEnd);
@@ -157,7 +157,6 @@ export class CommandBatch {
     this.#firstNumber = this.#number;
     this.#mayRead = false;
     this.#mayWrite = false;
-    this.#servedCount = 0;
     this.#lastKey = undefined;
     return true;
   }
@@ -184,9 +183,7 @@ export class CommandBatch {
   #admitsCommand(client: Client): boolean {
     const { operation, route } = this.#executor;
     const { command, form } = operation.candidate;
-    const { slowUs } = client.services.stats;
-    if ((slowUs >= 0 && slowUs < slowUsMin) || route.readMode === "session") return false;
-    if (this.#facts.clusterVersion < longStepsSince) return false;
+    if (route.readMode === "session" || this.#facts.clusterVersion < longStepsSince) return false;
     if (isClientCommand(command)) {
       // Scripts and transactions wait for all earlier commands.
       if (this.#earlier !== undefined || this.#run !== undefined) return false;
@@ -214,7 +211,7 @@ export class CommandBatch {
     const isBehind = this.#earlier?.blocks(slot) === true;
     if (isBehind) return false;
     if (hasKeys && this.#isSpread(keys, slot)) return this.#spread(client, at);
-    if (executor.shard !== undefined) return this.#execute(client, this.#writer);
+    if (executor.shard !== undefined) return this.#serveLocally(client);
     // If the response were lost, the repeated read would see this write.
     // ⚑ forwarded-read-is-last
     const followsRead = !isRead && (this.#readIn[slot] ?? 0) > this.#firstNumber;
@@ -234,9 +231,9 @@ export class CommandBatch {
     if (this.#run === undefined && !this.#forwarder.isAvailable) return false;
     // Other reads may be served by a local replica.
     if (operation.isRead && client.readMode !== "linearizable") return false;
-    const { form, label, remote } = operation.candidate;
+    const { form, command, remote } = operation.candidate;
     // The primary declines writes that wait for replicas.
-    const isAsync = label !== "delete" && route.record.config.writeConcern !== "insync";
+    const isAsync = command.operation !== "delete" && route.record.config.writeConcern !== "insync";
     return form === "data" && (operation.isRead || isAsync) && remote.admits();
   }
 
@@ -306,26 +303,29 @@ export class CommandBatch {
     if (sequence !== noSequence) {
       client.noteWrite(route.name, batch.slot, shard.shard, sequence, batch.mapVersion);
     }
-    batch.count(route, candidate.label);
-    this.#served[this.#servedCount++] = candidate;
-    if (candidate.form !== "transaction") return true;
-    for (const call of operation.calls) this.#served[this.#servedCount++] = call.candidate;
-    this.#served[this.#servedCount++] = this.#exec;
     return true;
   }
 
-  #count({ services }: Client): void {
-    const [served, count] = [this.#served, this.#servedCount];
-    const us = 1000 * this.#executor.batch.eachMs;
-    for (let from = 0, to = 1; from < count; to++) {
-      if (to < count && served[to] === served[from]) continue;
-      services.stats.count((served[from] as Candidate).name, to - from, us);
-      from = to;
+  #serveLocally(client: Client): boolean {
+    const { candidate, calls, isPlain } = this.#executor.operation;
+    const { completion, stats } = client.services;
+    const isTimed = !isPlain && stats.isSlow(operationMsMax);
+    const startedAt = isTimed ? performance.now() : 0;
+    if (!this.#execute(client, this.#writer)) return false;
+    completion.tally(candidate, false);
+    if (candidate.form === "transaction") {
+      for (const call of calls) completion.tally(call.candidate, true);
+      completion.tally(this.#exec, false);
+    } else if (isTimed) {
+      const ms = performance.now() - startedAt;
+      const args = calls[0]?.args ?? [];
+      if (stats.isSlow(ms)) stats.observe(callOf(client, candidate.command, args), ms);
     }
+    return true;
   }
 
   /** Writes errors for the operations of a batch whose lease has ended. */
-  #fail({ services }: Client, view: DataView, start: number, end: number): void {
+  #fail(client: Client, view: DataView, start: number, end: number): void {
     const { operation } = this.#executor;
     for (let at = start; this.#executor.decode(view, at, end); at = operation.end) {
       const { candidate, calls, isRead } = operation;
@@ -333,7 +333,8 @@ export class CommandBatch {
       const error = errorOf(isRead ? lapsedRead() : lapsed());
       if (isTransaction) acceptQueued(this.#writer, calls.length);
       this.#writer.reply(error);
-      services.stats.failed(isTransaction ? "exec" : candidate.name, error);
+      const { command, name } = isTransaction ? this.#exec : candidate;
+      client.services.completion.end(callOf(client, command, [bytesOf(name)]), error);
     }
   }
 }

@@ -123,15 +123,10 @@ function start(lane: Lane): void {
   const all: Args[] = [];
   for (const { commands } of members) for (const { args } of commands) all.push(args);
   const key = keysOf(command.command, command.args)[0] ?? emptyBytes;
-  const operations = all.map(() => command.command.operation);
   const before = writesInWait();
   let answer: MaybeAsync<StepResponse>;
   try {
-    answer = data.step(clientOf(first, members), key, {
-      work: commandsOf(all),
-      isRead: false,
-      operations,
-    });
+    answer = data.step(clientOf(first, members), key, { work: commandsOf(all), isRead: false });
   } catch (error) {
     answer = Promise.reject(error);
   }

@@ -3,7 +3,6 @@
 
 import { bytesEqual, emptyBytes } from "../../../base/bytes.js";
 import type { PlainItem } from "../../../model/plain-item.js";
-import type { OperationLabel } from "../../../model/step.js";
 import { keysOf, malformed } from "../../../redis/commands/command.js";
 import { CommandIndex } from "../../../redis/commands/command-index.js";
 import { type Args, bytesOf } from "../../../redis/types/args.js";
@@ -12,6 +11,7 @@ import { PlainCommands } from "../../../resp/plain-commands.js";
 import { allCommands } from "../all-commands.js";
 import { type Command, isClientCommand } from "../client.js";
 import { isScript } from "../commands/scripting.js";
+import type { Tally } from "../completion.js";
 
 const queuedMax = 16;
 const backoffMax = 255;
@@ -33,17 +33,17 @@ export class Backoff {
   }
 }
 
-/** A command, and how it has fared in batches. */
-export class Candidate {
+/** A command with its batch statistics. */
+export class Candidate implements Tally {
   readonly name: string;
   readonly command: Command;
   /** What it can be in a batch. */
   readonly form: "data" | "script" | "transaction" | "none";
-  /** The operation label of its metrics, which must not depend on the path that it takes. */
-  readonly label: OperationLabel;
   readonly spread: "list" | "sum" | "ok" | undefined;
   readonly local = new Backoff();
   readonly remote = new Backoff();
+  calls = 0;
+  queued = 0;
 
   constructor(command: Command) {
     this.name = command.name;
@@ -52,7 +52,6 @@ export class Candidate {
     else if (command.name === "multi") this.form = "transaction";
     else this.form = isScript(command) ? "script" : "none";
     this.spread = isClientCommand(command) ? undefined : command.spread;
-    this.label = isClientCommand(command) ? "step" : command.operation;
   }
 }
 

@@ -2,7 +2,6 @@
 // pending reply, which is put together from local and remote bytes. A command that is declined,
 // lost or slow leaves the run and gets a pending reply of its own. Hot path: bench:mix.
 
-import { performance } from "node:perf_hooks";
 import { pooledCopy } from "../../../base/byte-pool.js";
 import { bytesIn, emptyView, viewOf } from "../../../base/byte-ranges.js";
 import { emptyBytes } from "../../../base/bytes.js";
@@ -17,7 +16,7 @@ import { ReplyWriter, type RespVersion } from "../../../resp/reply-writer.js";
 import { RequestParser } from "../../../resp/request-parser.js";
 import { RemoteCommand, type Run } from "../../../service/batch/run-frames.js";
 import type { Client } from "../client.js";
-import type { Call } from "../command-stats.js";
+import { type Call, callOf } from "../command-stats.js";
 import { errorOf } from "../data.js";
 import { andThen } from "../maybe-async.js";
 import type { Due } from "../replies-due.js";
@@ -124,44 +123,43 @@ export class PendingRun implements Run {
   /** Returns the replies that remain after those that were given to `output`. */
   finish(ms: number, output: RunOutput): Reply {
     const { commands } = this;
-    const { stats } = this.#client.services;
+    const { stats, completion } = this.#client.services;
     // One slow log entry stands for the run, since more would add load when the node is slow.
-    let isSlow = stats.slowUs >= 0 && 1000 * ms >= stats.slowUs;
+    let isSlow = stats.isSlow(ms);
     let written = this.#outputAt;
     for (let from = 0, to = 0; from < commands.length; from = to) {
       const { request } = commands[from] as RunCommand;
       while (to < commands.length && commands[to]?.request === request) to++;
       this.#writeLocal(written, request.outputAt);
       written = request.outputEnd;
-      if (this.#complete(from, to, ms) && !isSlow) {
-        stats.count(request.candidate.name, 1, 1000 * ms);
+      if (this.#record(from, to)) {
+        completion.tally(request.candidate, false);
+        if (isSlow) stats.observe(this.#callOf(request, ms), ms);
         this.#write(from, to);
-        continue;
+      } else {
+        if (writer.length > 0) output.complete(output.open(), take());
+        this.#separate(from, to, ms, output);
       }
-      if (writer.length > 0) output.complete(output.open(), take());
-      this.#separate(from, to, ms, output);
       isSlow = false;
     }
+    completion.endBatch(this.namespace, ms);
     this.#writeLocal(written, this.#outputAt + this.#local.byteLength);
     return take();
   }
 
   /** The reply of a run of one command; undefined = that has to be repeated. */
-  finishOne(ms: number): Reply | undefined {
-    if (!this.#complete(0, 1, ms)) return timeoutOf(this.commands);
+  finishOne(): Reply | undefined {
+    if (!this.#record(0, 1)) return timeoutOf(this.commands);
     this.#write(0, 1);
     return take();
   }
 
-  /** Records the effects of a request's commands. Returns whether all have replies. */
-  #complete(from: number, to: number, ms: number): boolean {
+  /** Records the outcome of a request's commands. Returns whether all have replies. */
+  #record(from: number, to: number): boolean {
     const { commands, namespace } = this;
     const { request, slot, shard, sequence } = commands[from] as RunCommand;
-    const { direct } = this.#client.services.data.options;
     let isAnswered = true;
     for (let at = from; at < to; at++) isAnswered &&= commands[at]?.outcome === "answered";
-    const error = isAnswered ? undefined : timeoutOf(commands.slice(from, to));
-    if (isAnswered || error) direct.meter(namespace, request.candidate.label, ms, error?.code);
     if (isAnswered && sequence !== noSequence) {
       this.#client.noteWrite(namespace, slot, shard.id, sequence, this.#mapVersion);
     }
@@ -208,16 +206,7 @@ export class PendingRun implements Run {
     const parser = new RequestParser();
     parser.push(bytesIn(this.input, at - this.#inputAt, end - this.#inputAt));
     parser.next();
-    const [client, startedAt] = [this.#client, performance.now() - ms];
-    const { namespace, database } = client;
-    return {
-      command: candidate.command,
-      args: parser.args(),
-      client,
-      namespace,
-      database,
-      startedAt,
-    };
+    return callOf(this.#client, candidate.command, parser.args(), ms);
   }
 }
 

@@ -34,7 +34,7 @@ async function ask(
     const request = coordinationStep({ namespace, key: key ?? new Uint8Array(0) }, query());
     const moved = services.data.redirection(client, request.key);
     if (moved !== undefined) return moved;
-    const reply = await services.data.ask(request, readYourWrites);
+    const reply = await services.data.ask(request, { readYourWrites });
     if (reply instanceof CacheError) return errorOf(reply);
     if (reply.kind !== "step") throw new CommandError("ERR unexpected response from the shard");
     const response = decodeResponse(reply.result);
@@ -72,7 +72,7 @@ export const coordinationCommands = clientCommands("coordination", {
   "holdfast.limit": [
     -4,
     "Counts an event against a rate limit: HOLDFAST.LIMIT key 5 1m.",
-    { writes: true, keys: { first: 1, last: 1, step: 1 }, serve: limit },
+    { writes: true, keys: { first: 1, last: 1, step: 1 }, operation: "step", serve: limit },
   ],
   "holdfast.lock": [
     -4,
@@ -81,6 +81,7 @@ export const coordinationCommands = clientCommands("coordination", {
       writes: true,
       keys: { first: 2, last: 2, step: 1 },
       parts: { take: 5, renew: 5, leave: 4 },
+      operation: "step",
       serve: lock,
     },
   ],

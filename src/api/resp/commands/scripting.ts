@@ -149,7 +149,7 @@ async function script(client: Client, args: Args): Promise<Reply> {
 }
 
 const parts = { load: 3, exists: -3, flush: -2, kill: 2 };
-const byHash = { keys: { count: 2 }, serve: run } as const;
+const byHash = { keys: { count: 2 }, operation: "step", serve: run } as const;
 const bySource = { ...byHash, precheck: ([, source]: Args) => void sourceIn(source) };
 
 export const scriptingCommands = clientCommands("scripting", {

@@ -77,7 +77,7 @@ const immediate = { isImmediate: true } as const;
 
 export const transactionCommands = clientCommands("transactions", {
   multi: [1, "Begins a transaction.", { ...immediate, serve: multi }],
-  exec: [1, "Runs the transaction.", { ...immediate, serve: exec }],
+  exec: [1, "Runs the transaction.", { ...immediate, operation: "step", serve: exec }],
   discard: [
     1,
     "Discards the transaction.",
@@ -94,7 +94,7 @@ export const transactionCommands = clientCommands("transactions", {
   watch: [
     -2,
     "Aborts the next transaction if one of the keys changes.",
-    { ...immediate, keys: { first: 1, last: -1, step: 1 }, serve: watch },
+    { ...immediate, keys: { first: 1, last: -1, step: 1 }, operation: "step", serve: watch },
   ],
   unwatch: [
     1,

@@ -10,7 +10,6 @@ function waiting() {
   const meter = new MeteredRequests("session", "set", "default");
   const replies = new HeldReplies();
   const sets = new HeldSets({
-    soon: process.nextTick,
     now: () => instant(10),
     stored: (tag, version) => answers.push([tag, version]),
     failed: (tag, { code }) => answers.push([tag, code]),
@@ -57,11 +56,10 @@ it("times out only expired sets and keeps the others in order", () => {
   ]);
 });
 
-it("times each set from its own start, even if its caller has left", async () => {
+it("times each set from its own start, even if its caller has left", () => {
   const { answers, meter, sets, hold, acknowledge } = waiting();
   for (const [tag, since] of [1, 1, 4].entries()) hold(tag, 5 + tag, { since });
   sets.abandon();
   acknowledge(7);
-  await new Promise((resolve) => process.nextTick(resolve));
   expect([answers, sets.open, meter.latencies.totalMs]).toEqual([[], 0, 9 + 9 + 6]);
 });
