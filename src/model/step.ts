@@ -58,7 +58,7 @@ export type StepWait = {
    * read-only step.
    */
   readonly line: string;
-  /** The only line that can proceed at present, if the step knows it. Others are not woken. */
+  /** The only queue that can proceed at present, if the step knows it. Others are not woken. */
   readonly nextLine?: string;
   /** Ends the wait after this many milliseconds, even if the caller would wait longer. */
   readonly msMax?: number;
@@ -84,8 +84,8 @@ export type StepPages = {
 };
 
 /**
- * The items of one slot and namespace, as far as each is one value. Every method throws a
- * CacheError for a key elsewhere.
+ * The items of one slot and namespace, without access to pages. Every method throws a CacheError
+ * for a key elsewhere.
  */
 export type PlainItems = {
   readonly namespace: {
@@ -141,7 +141,7 @@ export type StepItems = PlainItems & {
   readonly expect?: ((keys: readonly Uint8Array[]) => void) | undefined;
   /** Undoes everything that the step has done, so that it can begin again. */
   discard(): void;
-  /** Lets the step use `limits.longStepChangesMax` keys, although that holds its node longer. */
+  /** Lets the step use `limits.longStepChangesMax` keys, although that blocks its node longer. */
   allowManyKeys(): void;
   /** Lets the step exceed a full namespace's limit by a margin, since it helps to empty it. */
   allowOverLimit(): void;
@@ -152,7 +152,7 @@ export type StepItems = PlainItems & {
   awaitReplicas(): void;
   /** While it is on, the first `get` of each key counts as a hit or miss. */
   countLookups(isOn: boolean): void;
-  /** Takes back the counts since it was last turned on, for a read that will run again. */
+  /** Reverts the counts since counting was last enabled, for a read that will be retried. */
   uncountCommand?(): void;
   /** Whether the step is being retried after blocking. */
   readonly hasWaited: boolean;
