@@ -30,6 +30,13 @@ export function decline(): never {
 /** The keys that an operation may use after its first. Only a read may use several. */
 export type KeyScope = "key" | "slot" | "node";
 
+/** A linked list, since most operations have one lookup and an array allocates room for many. */
+type Lookup = {
+  readonly shard: ShardFastPath;
+  readonly isHit: boolean;
+  readonly next: Lookup | undefined;
+};
+
 /** It is also the item under the current key, which is valid until another key is used. */
 export class BatchView implements StepItems, StepItem {
   readonly mayDefer = true;
@@ -60,8 +67,8 @@ export class BatchView implements StepItems, StepItem {
   #isCounting = false;
   /** Whether the current command's lookup of the current key is counted. */
   #isCounted = false;
-  /** The lookups that shards have counted for this operation. */
-  #lookups: { readonly shard: ShardFastPath; readonly isHit: boolean }[] = [];
+  /** The lookups that shards have counted for this operation, newest first. */
+  #lookups: Lookup | undefined = undefined;
 
   constructor(batch: FastPath) {
     this.#batch = batch;
@@ -77,7 +84,7 @@ export class BatchView implements StepItems, StepItem {
     this.#scope = isRead ? scope : "key";
     this.#isRead = isRead;
     this.change = undefined;
-    this.#lookups = [];
+    this.#lookups = undefined;
     return this.#select(key);
   }
 
@@ -110,7 +117,9 @@ export class BatchView implements StepItems, StepItem {
 
   /** Removes the operation's lookups from the hit ratio. */
   uncount(): void {
-    for (const { shard, isHit } of this.#lookups) shard.store.uncount(this.#route.id, isHit);
+    for (let lookup = this.#lookups; lookup !== undefined; lookup = lookup.next) {
+      lookup.shard.store.uncount(this.#route.id, lookup.isHit);
+    }
   }
 
   get namespace(): StepItems["namespace"] {
@@ -226,7 +235,7 @@ export class BatchView implements StepItems, StepItem {
 
   #recordCounted(isHit: boolean): void {
     this.#isCounted = true;
-    this.#lookups.push({ shard: this.shard, isHit });
+    this.#lookups = { shard: this.shard, isHit, next: this.#lookups };
   }
 
   #lookUp(): boolean {
