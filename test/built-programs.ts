@@ -18,7 +18,7 @@ export const programs = {
 const endMsMax = 300_000;
 
 /** A process and its output. */
-export type Said = {
+export type CapturedProcess = {
   readonly child: ChildProcess;
   output(): string;
   /** The text on stderr, except the line that reports a machine too busy to be ready soon. */
@@ -38,7 +38,7 @@ export function build(): void {
 }
 
 /** Runs a program. The launcher leads a process group, like a shell's job. */
-export function launch(program: string, args: readonly string[], folder = home): Said {
+export function launch(program: string, args: readonly string[], folder = home): CapturedProcess {
   build();
   // Any V8 option would invalidate the code cache of cachectl.
   const options = program === programs.cachectl ? [] : [optimizeLate];
@@ -67,7 +67,7 @@ export function launch(program: string, args: readonly string[], folder = home):
 }
 
 /** The exit code of a process, or the signal that ended it, once all its output has been read. */
-export async function endOf({ child, isOver }: Said): Promise<number | string | null> {
+export async function endOf({ child, isOver }: CapturedProcess): Promise<number | string | null> {
   if (!isOver()) await once(child, "close", { signal: AbortSignal.timeout(endMsMax) });
   return child.exitCode ?? child.signalCode;
 }

@@ -9,7 +9,7 @@ import { curveScales } from "../../src/model/statistics/miss-curve.js";
 import { compare } from "../support/traces/compare-curve.js";
 import { zipf } from "../support/traces/draws.js";
 import { readTrace } from "../support/traces/trace.js";
-import { LedShards, ledNamespace } from "./primary-shards.js";
+import { ledNamespace, PrimaryShards } from "./primary-shards.js";
 import { configRecord, deleteRequest, setRequest } from "./requests.js";
 
 const value = new Uint8Array(50);
@@ -17,20 +17,20 @@ const trace = fileURLToPath(new URL("../../../shared/traces/lirs-ps.txt.gz", imp
 if (!existsSync(trace)) process.stderr.write(`curve: the public trace is skipped, no ${trace}\n`);
 
 /** The estimate for four times the size, and the actual result of a store of that size. */
-function compareAtFourfoldSize(request: (node: LedShards, key: string, at: number) => void) {
+function compareAtFourfoldSize(request: (node: PrimaryShards, key: string, at: number) => void) {
   const [node, larger] = [1, 4].map((scale) => {
-    const shards = new LedShards({ config: { eviction: "lru", maxBytes: scale * 16_000 } });
+    const shards = new PrimaryShards({ config: { eviction: "lru", maxBytes: scale * 16_000 } });
     const random = new Random(1);
     for (let at = 0; at < 6000; at++) {
       request(shards, `k${Math.floor(random.float() * 400)}`, at);
       shards.wait(5);
     }
     return shards;
-  }) as [LedShards, LedShards];
+  }) as [PrimaryShards, PrimaryShards];
   return { estimated: node.curve().at(-1) ?? 0, real: larger.hits / larger.reads };
 }
 
-const countsOf = ({ engine }: LedShards) => engine.curves.counts().get(ledNamespace);
+const countsOf = ({ engine }: PrimaryShards) => engine.curves.counts().get(ledNamespace);
 
 describe("the hit ratio curve", () => {
   it.runIf(existsSync(trace)).each(["adaptive", "lru", "tinylfu"] as const)(
@@ -78,7 +78,9 @@ describe("the hit ratio curve", () => {
   });
 
   it("is flat where max_items is the limit", () => {
-    const node = new LedShards({ config: { eviction: "lru", maxBytes: 2 ** 20, maxItems: 50 } });
+    const node = new PrimaryShards({
+      config: { eviction: "lru", maxBytes: 2 ** 20, maxItems: 50 },
+    });
     const random = new Random(2);
     for (let at = 0; at < 2000; at++) node.getOrLoad(`k${Math.floor(random.float() * 200)}`, value);
     expect(new Set(node.curve()).size).toBe(1);
@@ -86,7 +88,7 @@ describe("the hit ratio curve", () => {
   });
 
   it("counts a repeated read once, and again after a resize", () => {
-    const node = new LedShards({ config: { maxBytes: 16_000 } });
+    const node = new PrimaryShards({ config: { maxBytes: 16_000 } });
     node.read("a");
     node.shards[0]?.store.uncount(ledNamespace, false);
     node.getOrLoad("a", value);
@@ -98,7 +100,7 @@ describe("the hit ratio curve", () => {
   });
 
   it("counts a new primary's items as hits at every size, and stops on demotion", () => {
-    const node = new LedShards({ config: { maxBytes: 160_000 }, curves: false });
+    const node = new PrimaryShards({ config: { maxBytes: 160_000 }, curves: false });
     for (let at = 0; at < 200; at++) node.getOrLoad(`k${at}`, value);
     expect(countsOf(node)).toBeUndefined();
     node.engine.curves.advance(0);
@@ -112,7 +114,7 @@ describe("the hit ratio curve", () => {
   it("samples fewer keys under load, then pauses, and stays accurate", () => {
     const run = (scale: number) => {
       const config = { eviction: "lru", maxBytes: scale * 200_000 } as const;
-      const node = new LedShards({ config, curves: scale === 1 });
+      const node = new PrimaryShards({ config, curves: scale === 1 });
       const draw = zipf(new Random(3), 20_000, 0.9);
       for (let at = 0; at < 80_000; at++) {
         node.getOrLoad(`k${draw()}`, value);
@@ -130,7 +132,7 @@ describe("the hit ratio curve", () => {
   });
 
   it("is simulated for a bounded number of namespaces", () => {
-    const node = new LedShards({ config: { maxBytes: 16_000 } });
+    const node = new PrimaryShards({ config: { maxBytes: 16_000 } });
     for (let id = 10; id < 110; id++) {
       node.logEverywhere(configRecord({ id, name: `n${id}`, config: { maxBytes: 1024 } }));
       for (const key of "abcdef") node.send(setRequest(key, value, { namespace: `n${id}` }));

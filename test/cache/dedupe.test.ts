@@ -13,16 +13,16 @@ import {
   setRequest,
   touchRequest,
 } from "./requests.js";
-import { LoneShard } from "./single-shard.js";
+import { SingleShard } from "./single-shard.js";
 
 const sessionMs = 1000;
 
 function shard(more: { clientsMax?: number; rowsPerClientMax?: number } = {}) {
   const dedupe = { clientsMax: 100, rowsPerClientMax: 50, sessionMs, ...more };
-  return new LoneShard({ limits: { dedupe } });
+  return new SingleShard({ limits: { dedupe } });
 }
 
-function increment(primary: LoneShard, client: string, seq: number, acked = 0) {
+function increment(primary: SingleShard, client: string, seq: number, acked = 0) {
   const evaluation = primary.send(
     incrementRequest("k", { identity: identityOf(client, seq, acked) }),
   );

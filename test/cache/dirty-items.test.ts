@@ -14,7 +14,7 @@ import {
   invalidateRequest,
   setRequest,
 } from "./requests.js";
-import { type LoneOptions, LoneShard } from "./single-shard.js";
+import { type LoneOptions, SingleShard } from "./single-shard.js";
 
 const id = namespaceId(7);
 
@@ -39,7 +39,7 @@ function outcomeOf(evaluation: Evaluation): string | number {
   return evaluation.outcome.value || evaluation.outcome.status;
 }
 
-class Shop extends LoneShard {
+class Shop extends SingleShard {
   constructor(options: LoneOptions = {}) {
     super({ config: { config: { eviction: "lru" } }, ...options });
   }

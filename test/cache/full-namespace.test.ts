@@ -5,12 +5,12 @@ import { ReadSamples } from "../../src/cache/eviction/read-samples.js";
 import { namespaceId, sequence, shardId } from "../../src/model/ids.js";
 import { defaultNamespaceConfig } from "../../src/model/namespace-config.js";
 import { setRequest } from "./requests.js";
-import { LoneShard } from "./single-shard.js";
+import { SingleShard } from "./single-shard.js";
 
 const evictionNone = { ...defaultNamespaceConfig, eviction: "none" } as const;
 
 it("lets a write wait while invalidated items may be left, and frees the large ones first", () => {
-  const primary = new LoneShard({ config: { shareBytes: 150_000, config: evictionNone } });
+  const primary = new SingleShard({ config: { shareBytes: 150_000, config: evictionNone } });
   const large = "v".repeat(60_000);
   const isEarly = () => {
     const evaluation = primary.evaluate(setRequest("new", large + large));

@@ -7,7 +7,7 @@ import { utf8 } from "../../src/base/bytes.js";
 import { namespaceId, sequence, shardTime } from "../../src/model/ids.js";
 import type { EvictionPolicy } from "../../src/model/namespace-config.js";
 import { emptyResult, setRequest } from "./requests.js";
-import { LoneShard } from "./single-shard.js";
+import { SingleShard } from "./single-shard.js";
 
 const traces = new URL("../../../shared/traces/", import.meta.url);
 const oltp = new URL("arc-OLTP.txt.gz", traces);
@@ -16,7 +16,7 @@ const multi3 = new URL("lirs-multi3.txt.gz", traces);
 /** Replays the trace cache-aside: get, then set on a miss. */
 function hitRatio(trace: URL, eviction: EvictionPolicy, maxItems: number): number {
   const config = { eviction, maxItems, maxBytes: 2 ** 40 };
-  const { store, last: initialSequence } = new LoneShard({ config: { config } });
+  const { store, last: initialSequence } = new SingleShard({ config: { config } });
   const keys = gunzipSync(readFileSync(trace))
     .toString()
     .split("\n")

@@ -5,13 +5,13 @@ import { sequence } from "../../src/model/ids.js";
 import { isPageKey } from "../../src/model/page-key.js";
 import type { ItemClass } from "../../src/model/shard-store.js";
 import { setRequest, touchRequest } from "./requests.js";
-import { LoneShard } from "./single-shard.js";
+import { SingleShard } from "./single-shard.js";
 import { textSteps } from "./text-steps.js";
 
 const policies = ["volatile-lru", "volatile-lfu"] as const;
 
 /** Writes a collection that has pages. */
-function addNotes(shard: LoneShard, key: string, notes: number): void {
+function addNotes(shard: SingleShard, key: string, notes: number): void {
   const rest = { isRead: false, writeConcern: undefined, identity: undefined };
   for (let note = 0; note < notes; note++) {
     const call = utf8(`note ${note} ${key}`);
@@ -19,7 +19,7 @@ function addNotes(shard: LoneShard, key: string, notes: number): void {
   }
 }
 
-function classOf({ store }: LoneShard, only: ItemClass) {
+function classOf({ store }: SingleShard, only: ItemClass) {
   const { items } = store.walkAll(0, Number.POSITIVE_INFINITY, undefined, only);
   const all = [...items].map(({ key }) => key);
   const keys = all.filter((key) => !isPageKey(key)).map((key) => fromUtf8(key));
@@ -27,7 +27,7 @@ function classOf({ store }: LoneShard, only: ItemClass) {
 }
 
 it.each(policies)("keeps items without a TTL and their pages under %s", (eviction) => {
-  const shard = new LoneShard({ steps: textSteps, config: { config: { eviction } } });
+  const shard = new SingleShard({ steps: textSteps, config: { config: { eviction } } });
   shard.send(setRequest("lasting", "v"));
   shard.send(setRequest("expiring", "v", { ttl: 60_000 }));
   addNotes(shard, "lasting-notes", 10);
@@ -44,7 +44,7 @@ it.each(policies)("keeps items without a TTL and their pages under %s", (evictio
 
 it.each(policies)("evicts an item that a catch-up resends with a TTL under %s", (eviction) => {
   const options = { config: { config: { eviction, maxItems: 2 } } };
-  const [primary, replica] = [new LoneShard(options), new LoneShard(options)];
+  const [primary, replica] = [new SingleShard(options), new SingleShard(options)];
   for (const shard of [primary, replica]) for (const key of "ab") shard.send(setRequest(key, "v"));
   primary.send(touchRequest("b", { ttl: 60_000 }));
   replica.store.seed(primary.store.walk(0, Number.POSITIVE_INFINITY).items);

@@ -8,7 +8,7 @@ import { type DataRecord, groupSlice } from "../../src/model/data-record.js";
 import { namespaceId, sequence, shardId, shardTime } from "../../src/model/ids.js";
 import type { StepItems } from "../../src/model/step.js";
 import { setRequest } from "./requests.js";
-import { type LoneOptions, LoneShard } from "./single-shard.js";
+import { type LoneOptions, SingleShard } from "./single-shard.js";
 
 const namespace = namespaceId(7);
 const count = 2 * groupSlice.items;
@@ -16,14 +16,14 @@ const names = Array.from({ length: count }, (_, at) => `{k}${at}`);
 const lastName = `{k}${count - 1}`;
 const persistent = { ttl: "none", tags: [] } as const;
 
-function shardWith(options: LoneOptions = {}): LoneShard {
-  const shard = new LoneShard(options);
+function shardWith(options: LoneOptions = {}): SingleShard {
+  const shard = new SingleShard(options);
   shard.recordsPerCheck = Number.POSITIVE_INFINITY;
   return shard;
 }
 
 /** @param isReplay whether its items may be deferred */
-function run(shard: LoneShard, isReplay: boolean, work: (items: StepItems) => void): void {
+function run(shard: SingleShard, isReplay: boolean, work: (items: StepItems) => void): void {
   const program = (_call: unknown, items: StepItems): Uint8Array => {
     work(items);
     return emptyBytes;
@@ -47,7 +47,7 @@ const setAll =
   };
 
 const randomBelow = (random: Random, end: number) => Math.floor(random.float() * end);
-const sweep = (shard: LoneShard) => shard.store.sweep(sequence(shard.last), 8 * count);
+const sweep = (shard: SingleShard) => shard.store.sweep(sequence(shard.last), 8 * count);
 
 it("stores items incrementally, and serves all of them meanwhile", () => {
   const shard = shardWith();
@@ -126,7 +126,7 @@ it("keeps the reserved memory while other items are compacted", () => {
 });
 
 /** Uses up epoch codes: opens other shards on the node, each with an item of another epoch. */
-function occupyEpochCodes({ engine, now }: LoneShard) {
+function occupyEpochCodes({ engine, now }: SingleShard) {
   const source = shardWith();
   source.send(setRequest("other", "v"));
   return Array.from({ length: uncoded }, (_, at) => {
@@ -139,7 +139,7 @@ function occupyEpochCodes({ engine, now }: LoneShard) {
 }
 
 /** Stores all deferred items, and counts the allocations. On a full node, each one could fail. */
-function unreservedAllocations({ engine }: LoneShard): number {
+function unreservedAllocations({ engine }: SingleShard): number {
   const allocate = vi.spyOn(Arena.prototype, "allocate");
   onTestFinished(() => allocate.mockRestore());
   while (engine.hasDeferred()) engine.writeDeferred();

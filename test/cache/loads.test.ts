@@ -13,12 +13,12 @@ import {
   setRequest,
   touchRequest,
 } from "./requests.js";
-import { LoneShard } from "./single-shard.js";
+import { SingleShard } from "./single-shard.js";
 
 const namespace = namespaceId(7);
 
-class LoadingShard extends LoneShard {
-  right(key: string, leaseMs = 1000): ReturnType<LoneShard["store"]["loadRight"]> {
+class LoadingShard extends SingleShard {
+  right(key: string, leaseMs = 1000): ReturnType<SingleShard["store"]["loadRight"]> {
     return this.store.loadRight({ namespace, key: utf8(key) }, shardTime(this.now), leaseMs);
   }
 

@@ -19,13 +19,13 @@ import type { StepRequest } from "../../src/model/data-request.js";
 import { sequence } from "../../src/model/ids.js";
 import { payloadBytes } from "../../src/model/step.js";
 import { invalidateRequest, setRequest } from "./requests.js";
-import { LoneShard } from "./single-shard.js";
+import { SingleShard } from "./single-shard.js";
 
 const config = { eviction: "none", writeConcern: "insync", minInSync: 2 } as const;
 
 /** One lock at a primary that blocks requests as the shard driver does. */
 function primary() {
-  const shard = new LoneShard({
+  const shard = new SingleShard({
     steps: (call, items) => coordinate(payloadBytes(call), items),
     config: { config },
   });

@@ -10,7 +10,7 @@ import { NodeMemory } from "../../src/cache/node-memory.js";
 import { ShardState } from "../../src/cache/shard-state.js";
 import { namespaceId, sequence, shardId, shardTime } from "../../src/model/ids.js";
 import { configRecord, firstEpoch, invalidateRequest, setRequest } from "./requests.js";
-import { LoneShard } from "./single-shard.js";
+import { SingleShard } from "./single-shard.js";
 
 setFlagsFromString("--expose-gc");
 const collect: () => void = runInNewContext("gc");
@@ -60,8 +60,8 @@ describe("an unused namespace", () => {
 describe("replicas of which only one served reads", () => {
   /** Two replicas with the same records. Every namespace of the first has been accessed. */
   function replicaPair() {
-    const [read, quiet] = [new LoneShard(), new LoneShard()] as const;
-    const log = (...records: Parameters<LoneShard["log"]>[0][]) => {
+    const [read, quiet] = [new SingleShard(), new SingleShard()] as const;
+    const log = (...records: Parameters<SingleShard["log"]>[0][]) => {
       for (const record of records) for (const replica of [read, quiet]) replica.log(record);
     };
     const readAll = () => {
@@ -104,7 +104,7 @@ describe("replicas of which only one served reads", () => {
   it("behave identically after importing either's tables", () => {
     const { read, quiet, readAll } = replicaPair();
     readAll();
-    const [a, b] = [new LoneShard(), new LoneShard()] as const;
+    const [a, b] = [new SingleShard(), new SingleShard()] as const;
     a.store.importTables(read.store.exportTables());
     b.store.importTables(quiet.store.exportTables());
     expect(a.store.exportTables()).toEqual(quiet.store.exportTables());
@@ -116,7 +116,7 @@ describe("replicas of which only one served reads", () => {
     log({ kind: "invalidate-namespace", namespace: namespaceId(101) });
     readAll();
     log({ kind: "invalidate-namespace", namespace: namespaceId(101) });
-    const invalidationCount = (replica: LoneShard) =>
+    const invalidationCount = (replica: SingleShard) =>
       replica.store.stats().find(({ name }) => name === "n1")?.invalidations;
     expect(invalidationCount(read)).toBe(2);
     expect(invalidationCount(quiet)).toBe(2);
@@ -125,7 +125,7 @@ describe("replicas of which only one served reads", () => {
 
 describe("namespace names", () => {
   it("resolve to the newest namespace, and to nothing once it is dropped", () => {
-    const primary = new LoneShard();
+    const primary = new SingleShard();
     primary.configure({ id: 20, name: "again" });
     primary.configure({ id: 30, name: "again", version: 30 });
     expect(primary.store.resolve("again")?.id).toBe(30);
@@ -137,7 +137,7 @@ describe("namespace names", () => {
   });
 
   it("resolve to the previous namespace while a newer one is rolled back", () => {
-    const primary = new LoneShard();
+    const primary = new SingleShard();
     primary.configure({ id: 20, name: "again" });
     primary.configure({ id: 30, name: "again", version: 30 });
     primary.log({ kind: "drop", namespace: namespaceId(30), version: 32 });

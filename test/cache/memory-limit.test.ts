@@ -8,7 +8,7 @@ import { allowanceFor, type Holding } from "../../src/compat/allowances.js";
 import type { DataRecord } from "../../src/model/data-record.js";
 import { namespaceId, sequence, shardId, shardTime } from "../../src/model/ids.js";
 import { setRequest } from "./requests.js";
-import { LoneShard } from "./single-shard.js";
+import { SingleShard } from "./single-shard.js";
 
 const mib = 1024 ** 2;
 
@@ -46,14 +46,14 @@ describe("allowanceFor", () => {
 });
 
 /** Applies records without checking every invariant after each. */
-function apply(lone: LoneShard, records: readonly DataRecord[]): void {
+function apply(lone: SingleShard, records: readonly DataRecord[]): void {
   for (const record of records) {
     lone.store.apply(sequence(++lone.last), record, shardTime(lone.now));
   }
 }
 
 /** Runs many writes, and returns the rejections. */
-function fill(lone: LoneShard, count: number, bytesMax: number): string[] {
+function fill(lone: SingleShard, count: number, bytesMax: number): string[] {
   const refusals: string[] = [];
   for (let i = 0; i < count; i++) {
     if (i % 250 === 0) lone.store.allow(lone.engine.allowance(false));
@@ -68,7 +68,7 @@ function fill(lone: LoneShard, count: number, bytesMax: number): string[] {
 describe("an engine with a memory limit", () => {
   it("accepts every write and stays within the limit despite a larger budget", () => {
     const memory = { bytesMax: 8 * mib, pageBytes: 16_384 };
-    const lone = new LoneShard({ config: { shareBytes: 24 * mib }, memory });
+    const lone = new SingleShard({ config: { shareBytes: 24 * mib }, memory });
     expect(fill(lone, 60_000, 700)).toEqual([]);
     expect(lone.engine.bytesHeld()).toBeLessThanOrEqual(memory.bytesMax);
     expect(lone.engine.bytesUsed()).toBeGreaterThan(memory.bytesMax / 2);
@@ -76,7 +76,7 @@ describe("an engine with a memory limit", () => {
 
   it("compacts only as much as a write needs", () => {
     const memory = { bytesMax: 4 * mib, pageBytes: 16_384 };
-    const lone = new LoneShard({ config: { shareBytes: 4 * mib }, memory });
+    const lone = new SingleShard({ config: { shareBytes: 4 * mib }, memory });
     const put = (key: string, bytes: number) => {
       const evaluation = lone.evaluate(setRequest(key, "v".repeat(bytes)));
       expect(evaluation.kind).toBe("apply");
@@ -98,7 +98,7 @@ describe("an engine with a memory limit", () => {
 
   it("evicts nothing while compaction can reclaim fragmented memory", () => {
     const memory = { bytesMax: 16 * mib, pageBytes: 16_384 };
-    const lone = new LoneShard({ config: { shareBytes: 0.88 * 16 * mib }, memory });
+    const lone = new SingleShard({ config: { shareBytes: 0.88 * 16 * mib }, memory });
     const put = (key: string, bytes: number) => {
       const evaluation = lone.evaluate(setRequest(key, "v".repeat(bytes)));
       expect(evaluation.kind).toBe("apply");
@@ -120,7 +120,7 @@ describe("an engine with a memory limit", () => {
 
   it("lets a shard use memory that another does not need", () => {
     const memory = { bytesMax: 2 * mib, pageBytes: 16_384 };
-    const lone = new LoneShard({ config: { shareBytes: 2 * mib }, memory });
+    const lone = new SingleShard({ config: { shareBytes: 2 * mib }, memory });
     fill(lone, 2000, 700);
     const other = lone.engine.open(shardId(9));
     other.importTables(lone.store.exportTables());
@@ -138,7 +138,7 @@ describe("an engine with a memory limit", () => {
 
 it("keeps its capacity when the replica that exhausted the memory is dropped", () => {
   const memory = { bytesMax: mib, pageBytes: 4096 };
-  const lone = new LoneShard({ config: { shareBytes: 4 * mib }, memory });
+  const lone = new SingleShard({ config: { shareBytes: 4 * mib }, memory });
   for (let i = 0; i < 1200; i++) {
     const evaluation = lone.evaluate(setRequest(`key-${i}`, "v".repeat(900)));
     if (evaluation.kind === "apply") apply(lone, evaluation.records);
@@ -149,7 +149,7 @@ it("keeps its capacity when the replica that exhausted the memory is dropped", (
 
 it("lowers budgets, down to a quarter, to fit an incoming replica", () => {
   const memory = { bytesMax: 8 * mib, pageBytes: 65_536 };
-  const lone = new LoneShard({ config: { shareBytes: 2 * mib }, memory });
+  const lone = new SingleShard({ config: { shareBytes: 2 * mib }, memory });
   fill(lone, 1000, 700);
   expect(lone.engine.allowance(false)).toBe(1);
   const parts = Array.from({ length: 100 }, () => lone.engine.allowance(true));
@@ -162,7 +162,7 @@ describe("a reduced shard budget", () => {
   const shrunk = (shareBytes: number) => ({ shareBytes, version: 11 });
 
   it("retains new writes, even after a large item waited for eviction", () => {
-    const lone = new LoneShard({ config: { shareBytes: 400_000 } });
+    const lone = new SingleShard({ config: { shareBytes: 400_000 } });
     fill(lone, 6000, 40);
     expect(lone.refusal(setRequest("large", "v".repeat(380_000)))).toMatch(/^OVERLOADED/);
     lone.configure(shrunk(200_000));
@@ -176,7 +176,7 @@ describe("a reduced shard budget", () => {
   });
 
   it("accepts writes immediately, and no single write evicts the whole excess", () => {
-    const lone = new LoneShard({ config: { shareBytes: 8 * mib } });
+    const lone = new SingleShard({ config: { shareBytes: 8 * mib } });
     fill(lone, 20_000, 400);
     lone.configure(shrunk(mib));
     lone.log({ kind: "invalidate-tag", namespace: namespaceId(7), tag: "t" });

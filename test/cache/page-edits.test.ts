@@ -6,7 +6,7 @@ import { Random } from "../../src/base/random.js";
 import type { StepRequest } from "../../src/model/data-request.js";
 import { isPageKey, pageNumberIn } from "../../src/model/page-key.js";
 import type { StepPages } from "../../src/model/step.js";
-import { type LoneOptions, LoneShard } from "./single-shard.js";
+import { type LoneOptions, SingleShard } from "./single-shard.js";
 
 const key = utf8("k");
 const request: StepRequest = {
@@ -18,7 +18,7 @@ const hex = (bytes: Uint8Array | undefined) => bytes && Buffer.from(bytes).toStr
 /** A shard, and a function that evaluates a change of one item's pages without applying it. */
 function primary(options: LoneOptions = {}) {
   let change: (pages: StepPages) => void;
-  const shard = new LoneShard({
+  const shard = new SingleShard({
     ...options,
     steps(_call, items) {
       const pages = items.pages(key) ?? items.newPages();
@@ -36,7 +36,7 @@ function primary(options: LoneOptions = {}) {
   return { shard, evaluate };
 }
 
-function storedPages({ store }: LoneShard) {
+function storedPages({ store }: SingleShard) {
   return [...store.walkAll(0, Number.POSITIVE_INFINITY).items]
     .filter((item) => isPageKey(item.key))
     .sort((a, b) => pageNumberIn(a.key) - pageNumberIn(b.key))
@@ -48,7 +48,7 @@ it.each([1, 2, 3])("edits give equal pages in place and in new memory, seed %i",
   const noise = (length: number) => Uint8Array.from({ length }, () => random.between(0, 255));
   const { shard, evaluate } = primary();
   // Its slots are too small for most pages, so it rewrites them.
-  const replica = new LoneShard({ memory: { pageBytes: 1024 } });
+  const replica = new SingleShard({ memory: { pageBytes: 1024 } });
   // Neighbours in one size class, and both sides of the lengths at which the layout changes.
   let model: Uint8Array[] = [200, 200, 505, 512, 515, 2000, 2000, 16_350].map(noise);
   const first = evaluate((pages) => {
@@ -81,7 +81,7 @@ it.each([1, 2, 3])("edits give equal pages in place and in new memory, seed %i",
 
 it("a replica edits no page if the rest of the record does not fit", () => {
   const { shard, evaluate } = primary();
-  const replica = new LoneShard({ memory: { pageBytes: 4096, bytesMax: 64 * 1024 } });
+  const replica = new SingleShard({ memory: { pageBytes: 4096, bytesMax: 64 * 1024 } });
   const first = evaluate((pages) => pages.write(0, new Uint8Array(100)));
   for (const one of [shard, replica]) one.log(first);
   const second = evaluate((pages) => {

@@ -10,7 +10,7 @@ import { type ItemCopy, walkEnd } from "../../src/model/shard-store.js";
 import { slotOfText } from "../../src/model/slot.js";
 import { payloadBytes, type StepProgram } from "../../src/model/step.js";
 import { deleteRequest, emptyResult, setRequest } from "./requests.js";
-import { type LoneOptions, LoneShard } from "./single-shard.js";
+import { type LoneOptions, SingleShard } from "./single-shard.js";
 import { textSteps } from "./text-steps.js";
 
 function step(command: string): StepRequest {
@@ -18,24 +18,24 @@ function step(command: string): StepRequest {
   return { kind: "step", namespace: "n", key: utf8("{k}"), call: utf8(command), ...rest };
 }
 
-const shardWith = (options: LoneOptions = {}) => new LoneShard({ steps: textSteps, ...options });
+const shardWith = (options: LoneOptions = {}) => new SingleShard({ steps: textSteps, ...options });
 
 /** The result or error of an atomic operation. */
-function run(shard: LoneShard, command: string): string {
+function run(shard: SingleShard, command: string): string {
   const evaluation = shard.send(step(command));
   if (evaluation.kind === "refuse") return evaluation.message;
   const result = evaluation.kind === "apply" ? evaluation.step?.result : evaluation.result;
   return fromUtf8(result ?? new Uint8Array(0));
 }
 
-function allItems(shard: LoneShard): readonly ItemCopy[] {
+function allItems(shard: SingleShard): readonly ItemCopy[] {
   return [...shard.store.walkAll(0, Number.POSITIVE_INFINITY).items];
 }
 
-const pagesIn = (shard: LoneShard) => allItems(shard).filter(({ key }) => isPageKey(key));
+const pagesIn = (shard: SingleShard) => allItems(shard).filter(({ key }) => isPageKey(key));
 
 /** Adds notes 0 to n − 1. */
-function fill(shard: LoneShard, key: string, notes: number): string {
+function fill(shard: SingleShard, key: string, notes: number): string {
   for (let note = 0; note < notes; note++) run(shard, `note ${note} ${key}`);
   return Array.from({ length: notes }, (_, note) => note).join(",");
 }

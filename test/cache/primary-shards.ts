@@ -28,7 +28,7 @@ type Shard = { readonly store: ShardStore; last: number };
 
 export const ledNamespace = namespaceId(7);
 
-export class LedShards {
+export class PrimaryShards {
   readonly engine: CacheEngine = createCacheEngine();
   readonly shards: readonly Shard[];
   now = 1000;

@@ -3,12 +3,15 @@ import { expect, it } from "vitest";
 import { fromUtf8 } from "../../src/base/bytes.js";
 import { sequence, shardId, shardTime, slot } from "../../src/model/ids.js";
 import type { SampledItem } from "../../src/model/statistics/item-sample.js";
-import { LedShards, ledNamespace } from "./primary-shards.js";
+import { ledNamespace, PrimaryShards } from "./primary-shards.js";
 import { deleteRequest, setRequest } from "./requests.js";
 
 const config = { maxBytes: 2 ** 28, eviction: "lru" } as const;
 
-function sampleOf(node: LedShards, between: () => void = () => undefined): readonly SampledItem[] {
+function sampleOf(
+  node: PrimaryShards,
+  between: () => void = () => undefined,
+): readonly SampledItem[] {
   const quotas = new Map([[ledNamespace, { small: 1000, large: 20, largest: 3 }]]);
   const steps = node.shards[0]?.store.sample({ quotas, looksMax: 1e6, now: shardTime(node.now) });
   for (let step = steps?.next(); step !== undefined; step = steps?.next()) {
@@ -22,7 +25,7 @@ const sum = (items: readonly SampledItem[], field: "items" | "bytes") =>
   items.reduce((total, item) => total + item[field], 0);
 
 it("sums to the totals and includes rare large items", () => {
-  const node = new LedShards({ config, curves: false });
+  const node = new PrimaryShards({ config, curves: false });
   for (let at = 0; at < 8000; at++) node.send(setRequest(`${at % 4 ? "a" : "b"}:${at}`, "value"));
   for (let at = 0; at < 100; at++) {
     node.send(setRequest(`large:${at}`, new Uint8Array(20_000 + (at < 4 ? 100_000 * at : 0))));
@@ -41,7 +44,7 @@ it("sums to the totals and includes rare large items", () => {
 });
 
 it("reports items read since their write, or possibly read on another primary", () => {
-  const node = new LedShards({ config, curves: false });
+  const node = new PrimaryShards({ config, curves: false });
   const store = node.shards[0]?.store;
   node.send(setRequest("inherited", "v"));
   store?.setPrimary(false);
@@ -59,7 +62,7 @@ it("reports items read since their write, or possibly read on another primary", 
 });
 
 it("continues during deletes and ends when the store is emptied", () => {
-  const node = new LedShards({ config, curves: false });
+  const node = new PrimaryShards({ config, curves: false });
   const sizeOf = (at: number) => (at % 100 === 0 ? 20_000 : 10);
   for (let at = 0; at < 3000; at++) node.send(setRequest(`k${at}`, new Uint8Array(sizeOf(at))));
   let deleted = 0;
@@ -78,7 +81,7 @@ it("continues during deletes and ends when the store is emptied", () => {
 });
 
 it("revives no invalidated item when its shard is split between two steps", () => {
-  const node = new LedShards({ config, curves: false });
+  const node = new PrimaryShards({ config, curves: false });
   const keys = Array.from({ length: 50 }, (_, at) => `k${at}`);
   for (const key of keys) node.send(setRequest(key, "v", { tags: ["t"] }));
   const [shard] = node.shards;

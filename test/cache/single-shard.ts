@@ -20,7 +20,7 @@ export type LoneOptions = CacheEngineOptions & {
   readonly clusterVersion?: ClusterVersion;
 };
 
-export class LoneShard {
+export class SingleShard {
   readonly engine: CacheEngine;
   readonly store: ShardStore;
   readonly records: SequencedRecord[] = [];

@@ -19,7 +19,7 @@ import {
   setRequest,
   touchRequest,
 } from "./requests.js";
-import { LoneShard } from "./single-shard.js";
+import { SingleShard } from "./single-shard.js";
 
 const middle = 8192;
 const lower = { lo: slot(0), hi: slot(middle - 1) };
@@ -27,11 +27,11 @@ const upper = { lo: slot(middle), hi: slot(16_383) };
 
 /** A shard and the two that `fork` creates from it, which share one sequence counter. */
 class Halves {
-  readonly lone: LoneShard;
+  readonly lone: SingleShard;
   #upper: ShardStore | undefined;
 
   constructor(config: ConfigOptions = {}) {
-    this.lone = new LoneShard({ config });
+    this.lone = new SingleShard({ config });
   }
 
   fork(): this {

@@ -18,7 +18,7 @@ import {
   invalidateRequest,
   setRequest,
 } from "./requests.js";
-import { LoneShard } from "./single-shard.js";
+import { SingleShard } from "./single-shard.js";
 
 describe("the footprint", () => {
   it("is header, key, value and tags in a size class, and the index share", () => {
@@ -56,7 +56,7 @@ describe("the footprint", () => {
 });
 
 describe("hashes", () => {
-  const primary = new LoneShard();
+  const primary = new SingleShard();
   const hashOf = (key: string, namespace = 7) =>
     primary.store.hashOf({ namespace: namespaceId(namespace), key: utf8(key) });
 
@@ -88,8 +88,8 @@ describe("hashes", () => {
   });
 });
 
-function busyShard(): LoneShard {
-  const primary = new LoneShard({ config: { config: { ttlDefaultMs: 500 } } });
+function busyShard(): SingleShard {
+  const primary = new SingleShard({ config: { config: { ttlDefaultMs: 500 } } });
   primary.configure({ id: 9, name: "other", config: { eviction: "lfu" } });
   for (let i = 0; i < 20; i++) {
     const identity = identityOf(`client-${i % 3}`, i + 1);
@@ -106,7 +106,7 @@ function busyShard(): LoneShard {
 describe("table exports", () => {
   it("include all state that is not per key", () => {
     const primary = busyShard();
-    const replica = new LoneShard();
+    const replica = new SingleShard();
     replica.store.clear();
     replica.store.importTables(primary.store.exportTables());
     replica.store.seed(primary.store.walk(0, 1e9).items);
@@ -132,7 +132,7 @@ describe("table exports", () => {
 
   it("replace existing tables and drop items of unlisted namespaces", () => {
     const primary = busyShard();
-    const empty = new LoneShard();
+    const empty = new SingleShard();
     primary.store.importTables(empty.store.exportTables());
     expect(primary.store.namespaces()).toEqual(empty.store.namespaces());
     primary.store.checkInvariants();
@@ -142,9 +142,9 @@ describe("table exports", () => {
   });
 
   it("force revalidation, even of items that survived unreplicated invalidations", () => {
-    const primary = new LoneShard();
+    const primary = new SingleShard();
     primary.send(setRequest("a", "v", { tags: ["t"] }));
-    const other = new LoneShard();
+    const other = new SingleShard();
     other.send(setRequest("a", "v", { tags: ["t"] }));
     // A later epoch, whose sequence numbers exceed any that this replica has seen.
     other.last = 2 * firstEpoch;
@@ -188,7 +188,7 @@ function timeAt(now: ReturnType<typeof shardTime>) {
 describe("the digest", () => {
   it("detects every difference in replicated state", () => {
     const base = busyShard().digest();
-    const changes: readonly ((primary: LoneShard) => void)[] = [
+    const changes: readonly ((primary: SingleShard) => void)[] = [
       (primary) => primary.send(setRequest("k0", "other")),
       (primary) => primary.send(setRequest("k0", "v0", { ttl: "none" })),
       (primary) => primary.send(deleteRequest("absent")),
@@ -212,7 +212,7 @@ describe("the digest", () => {
   });
 
   it("excludes expired and invalidated items, freed or not", () => {
-    const primary = new LoneShard();
+    const primary = new SingleShard();
     primary.send(setRequest("a", "v", { ttl: 10 }));
     const with10 = primary.digest();
     primary.now += 10;

@@ -9,12 +9,12 @@ import { namespaceId, sequence, shardTime } from "../../src/model/ids.js";
 import type { StepItems } from "../../src/model/step.js";
 import { hashedTag } from "../../src/model/tag-skips.js";
 import { setRequest } from "./requests.js";
-import { LoneShard } from "./single-shard.js";
+import { SingleShard } from "./single-shard.js";
 
 const id = namespaceId(7);
 
 function fixture() {
-  const shard = new LoneShard();
+  const shard = new SingleShard();
   shard.recordsPerCheck = Number.POSITIVE_INFINITY;
   const { skips } = shard.store;
   const build = () => {

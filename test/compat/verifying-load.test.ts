@@ -4,10 +4,10 @@ import * as sdk from "../../src/sdk/index.js";
 import { eventually } from "../eventually.js";
 import { FakeCluster } from "../sdk/fake-cluster.js";
 import { Refusal } from "../sdk/fake-node.js";
-import { namespaces, WatchfulLoad } from "./upgrade/verifying-load.js";
+import { namespaces, VerifyingLoad } from "./upgrade/verifying-load.js";
 
 let cluster: FakeCluster;
-let load: WatchfulLoad;
+let load: VerifyingLoad;
 
 beforeEach(async () => {
   cluster = await FakeCluster.start();
@@ -15,7 +15,7 @@ beforeEach(async () => {
   for (const name of Object.keys(namespaces)) {
     if (namespace !== undefined) cluster.namespaces.set(name, { ...namespace, name });
   }
-  load = await WatchfulLoad.start("client", sdk, cluster.endpoints);
+  load = await VerifyingLoad.start("client", sdk, cluster.endpoints);
   await eventually(() => expect(load.operations).toBeGreaterThan(100));
 });
 

@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from "vitest";
-import { build, endOf, launch, programs, type Said } from "../built-programs.js";
+import { build, type CapturedProcess, endOf, launch, programs } from "../built-programs.js";
 import { eventually, until } from "../eventually.js";
 import { home } from "../house/scratch.js";
 import { noPostgres, OwnPostgres, postgresPrograms } from "../origin/own-postgres.js";
@@ -16,10 +16,10 @@ const example = (path: string): string => join(home, "docs/examples", path);
 
 let node: OneNode;
 let folder: string;
-const running: Said[] = [];
+const running: CapturedProcess[] = [];
 
 /** Runs an example, and stops it when the test ends, whatever the outcome. */
-function start(path: string): Said {
+function start(path: string): CapturedProcess {
   const output = launch(example(path), []);
   running.push(output);
   return output;
@@ -51,7 +51,7 @@ describe.skipIf(isMissing)("Fastify in front of PostgreSQL", () => {
     vi.stubEnv("PORT", "0");
     const server = start("fastify/server.mjs");
     const worker = start("worker/invalidate.mjs");
-    const hasStarted = (one: Said): boolean =>
+    const hasStarted = (one: CapturedProcess): boolean =>
       one.isOver() || `${one.output()}${one.errors()}` !== "";
     await until("both have begun", () => hasStarted(server) && hasStarted(worker));
     expect([server.errors(), worker.errors()]).toEqual(["", ""]);

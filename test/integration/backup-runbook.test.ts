@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { markRemoved } from "../../src/server/node/rejoin.js";
-import { launch, programs, type Said } from "../built-programs.js";
+import { type CapturedProcess, launch, programs } from "../built-programs.js";
 import { cachectl } from "../cli/run-cachectl.js";
 import { codeBlocks, shellCommands } from "../docs/code-blocks.js";
 import { eventually } from "../eventually.js";
@@ -18,7 +18,7 @@ import { freePort } from "../support/port-block.js";
 const folder = mkdtempSync(join(tmpdir(), "holdfast-runbook-"));
 const saved = join(folder, "saved.rdb");
 let address: string;
-let node: Said | undefined;
+let node: CapturedProcess | undefined;
 
 const attempt = (...args: string[]) =>
   cachectl([...args, "--endpoints", address, "--timeout", "60s"]);

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { beforeAll, describe, expect, it } from "vitest";
 import { adminServiceDefinition } from "../../src/gen/services.js";
 import { text } from "../../src/sdk/index.js";
-import { endOf, type Said } from "../built-programs.js";
+import { type CapturedProcess, endOf } from "../built-programs.js";
 import { eventually } from "../eventually.js";
 import { clusterOfFile } from "../support/real-cluster.js";
 import { Wire } from "./wire-call.js";
@@ -53,7 +53,7 @@ async function expectRefusesToStart(log: Buffer): Promise<void> {
   renameSync(saved, storeOf(victim));
 }
 
-function expectOneLine(refused: Said): void {
+function expectOneLine(refused: CapturedProcess): void {
   expect(refused.output()).toBe("");
   expect(refused.errors()).toMatch(/^holdfast: .+\n$/);
   expect(refused.errors()).toContain(join(cluster().data, victim));

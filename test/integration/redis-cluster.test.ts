@@ -5,7 +5,7 @@ import { Cluster, Redis } from "ioredis";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { utf8 } from "../../src/base/bytes.js";
 import { slotOf } from "../../src/model/slot.js";
-import { endOf, type Said } from "../built-programs.js";
+import { type CapturedProcess, endOf } from "../built-programs.js";
 import { eventually } from "../eventually.js";
 import { RealCluster } from "../support/real-cluster.js";
 
@@ -130,7 +130,7 @@ it("proxies the keys of another node that dies or restarts", async () => {
     });
   };
   await untilAllServed();
-  let program: Said | undefined;
+  let program: CapturedProcess | undefined;
   for (const signal of ["SIGKILL", "SIGTERM"] as const) {
     cluster.signal("n2", signal);
     await untilAllServed();

@@ -7,7 +7,7 @@ import { logIndex } from "../../src/model/ids.js";
 import { defaultRaftConfig } from "../../src/raft/config.js";
 import { entryBytes } from "../../src/raft/log-entry.js";
 import { Cluster } from "./cluster.js";
-import { append, LoneNode, only } from "./single-node.js";
+import { append, only, SingleNode } from "./single-node.js";
 
 describe("batching", () => {
   it("1,000 concurrent proposals take fewer than 100 syncs", () => {
@@ -34,7 +34,7 @@ describe("batching", () => {
   });
 
   it("proposals between two Readys share one batch and one append per follower", () => {
-    const node = new LoneNode();
+    const node = new SingleNode();
     node.lead();
     node.ack("n2", 1);
     const before = node.node.batchesWithEntries;
@@ -46,7 +46,7 @@ describe("batching", () => {
   });
 
   it("proposals made during a write all join the next batch", () => {
-    const node = new LoneNode();
+    const node = new SingleNode();
     node.lead();
     node.raft.propose([utf8("a")], node.now);
     node.node.begin();
@@ -117,7 +117,7 @@ describe("caps", () => {
   });
 
   it("uncommitted bytes are capped: further proposals are refused until some commit", () => {
-    const node = new LoneNode({ config });
+    const node = new SingleNode({ config });
     node.lead();
     node.ack("n2", 1);
     let accepted = 0;
@@ -132,7 +132,7 @@ describe("caps", () => {
   });
 
   it("a proposal is accepted or refused as a whole", () => {
-    const node = new LoneNode({ config });
+    const node = new SingleNode({ config });
     node.lead();
     const big = Array.from({ length: 60 }, () => new Uint8Array(968));
     const last = node.status.lastIndex;
@@ -153,7 +153,7 @@ describe("caps", () => {
   });
 
   it("appends are limited to maxAppendBytes, and a larger entry is sent alone", () => {
-    const node = new LoneNode({ config });
+    const node = new SingleNode({ config });
     node.lead();
     node.ack("n2", 1);
     node.raft.propose([new Uint8Array(1000), new Uint8Array(1000)], node.now);
@@ -163,7 +163,7 @@ describe("caps", () => {
   });
 
   it("an entry larger than the remaining window waits until the window is empty", () => {
-    const node = new LoneNode({ config: { ...config, maxInflightBytes: 4000 } });
+    const node = new SingleNode({ config: { ...config, maxInflightBytes: 4000 } });
     node.lead();
     node.ack("n2", 1);
     node.raft.propose([new Uint8Array(1000), new Uint8Array(9000)], node.now);
@@ -172,7 +172,7 @@ describe("caps", () => {
   });
 
   it("hands out at most maxCommittedPerTake entries to apply at once", () => {
-    const node = new LoneNode({ config: { maxCommittedPerTake: 10 } });
+    const node = new SingleNode({ config: { maxCommittedPerTake: 10 } });
     node.lead();
     for (let i = 0; i < 35; i++) node.raft.propose([utf8(`w${i}`)], node.now);
     node.work();
@@ -183,7 +183,7 @@ describe("caps", () => {
   });
 
   it("reports a role change before entries committed under it", () => {
-    const node = new LoneNode({ log: [1] });
+    const node = new SingleNode({ log: [1] });
     node.node.takes = [];
     node.hand("n2", 2, append([1, 1], [], 1));
     expect(node.status.commitIndex).toBe(1);
@@ -197,7 +197,7 @@ describe("caps", () => {
   });
 
   it("lets committed entries be applied while a later batch is written", () => {
-    const node = new LoneNode();
+    const node = new SingleNode();
     node.lead();
     node.raft.propose([utf8("first")], node.now);
     node.work();

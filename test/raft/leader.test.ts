@@ -8,13 +8,13 @@ import { logIndex, nodeId } from "../../src/model/ids.js";
 import { idleTimingFor } from "../../src/raft/config.js";
 import { Cluster } from "./cluster.js";
 import { member } from "./sim-node.js";
-import { append, heartbeat, LoneNode, only, vote } from "./single-node.js";
+import { append, heartbeat, only, SingleNode, vote } from "./single-node.js";
 
 const reply = { kind: "heartbeatReply", readToken: undefined } as const;
 
 describe("check-quorum", () => {
   it("a leader without quorum contact for the maximum election timeout steps down", () => {
-    const node = new LoneNode();
+    const node = new SingleNode();
     node.lead();
     node.pass(575);
     expect(node.status.role).toBe("leader");
@@ -23,7 +23,7 @@ describe("check-quorum", () => {
   });
 
   it("a leader in contact with one of two followers stays leader", () => {
-    const node = new LoneNode();
+    const node = new SingleNode();
     node.lead();
     for (let i = 0; i < 20; i++) {
       node.pass(300);
@@ -33,7 +33,7 @@ describe("check-quorum", () => {
   });
 
   it("learners do not count towards the quorum", () => {
-    const node = new LoneNode({ learners: ["n4", "n5"] });
+    const node = new SingleNode({ learners: ["n4", "n5"] });
     node.lead();
     for (let i = 0; i < 4; i++) {
       node.pass(200);
@@ -48,13 +48,13 @@ describe("heartbeats", () => {
     sent.filter(({ kind }) => kind === "heartbeat").length;
 
   it("go to every follower once an interval", () => {
-    const node = new LoneNode();
+    const node = new SingleNode();
     node.lead();
     expect(heartbeatCount(node.pass(300))).toBe(2 * 4);
   });
 
   it("are skipped right after a ReadIndex round, but never far apart", () => {
-    const node = new LoneNode();
+    const node = new SingleNode();
     node.lead();
     node.receive("n2", 1, { kind: "appendAccepted", matchIndex: logIndex(1) });
     node.pass(50);
@@ -65,7 +65,7 @@ describe("heartbeats", () => {
   });
 
   it("slow down while all followers are caught up and responding", () => {
-    const node = new LoneNode();
+    const node = new SingleNode();
     node.lead();
     const whole = { kind: "appendAccepted", matchIndex: logIndex(1) } as const;
     node.receive("n2", 1, whole);
@@ -84,7 +84,7 @@ describe("heartbeats", () => {
   });
 
   it("speed up again once a follower misses one", () => {
-    const node = new LoneNode();
+    const node = new SingleNode();
     node.raft.retime(idleTimingFor(1000, false));
     node.lead();
     const whole = { kind: "appendAccepted", matchIndex: logIndex(1) } as const;
@@ -107,7 +107,7 @@ describe("a ReadIndex request that carries the member's term", () => {
   const requester = (name: string) => member(name);
 
   it("needs no round if the member and the leader form a quorum", () => {
-    const node = new LoneNode({ learners: ["n4"] });
+    const node = new SingleNode({ learners: ["n4"] });
     node.lead();
     const { term } = node.status;
     expect(
@@ -124,7 +124,7 @@ describe("a ReadIndex request that carries the member's term", () => {
   });
 
   it("needs a round if they do not, or if the node is not the leader", () => {
-    const node = new LoneNode({ voters: ["n1", "n2", "n3", "n4", "n5"] });
+    const node = new SingleNode({ voters: ["n1", "n2", "n3", "n4", "n5"] });
     expect(node.raft.readIndexFor(requester("n2"), node.status.term)).toBeUndefined();
     node.lead();
     for (const name of ["n2", "n3"]) {
@@ -137,7 +137,7 @@ describe("a ReadIndex request that carries the member's term", () => {
 
 describe("process pauses", () => {
   it("a resumed leader gives its followers time to respond before stepping down", () => {
-    const node = new LoneNode();
+    const node = new SingleNode();
     node.lead();
     node.now = instant(node.now + 5000);
     node.raft.tick(node.now);
@@ -147,7 +147,7 @@ describe("process pauses", () => {
   });
 
   it("a resumed follower processes pending messages before campaigning", () => {
-    const node = new LoneNode();
+    const node = new SingleNode();
     node.receive("n2", 1, heartbeat);
     node.now = instant(node.now + 5000);
     node.raft.tick(node.now);
@@ -160,7 +160,7 @@ describe("process pauses", () => {
 
 describe("pre-vote", () => {
   it("a request changes no term or vote", () => {
-    const node = new LoneNode({ term: 4 });
+    const node = new SingleNode({ term: 4 });
     const sent = only(node.timeOut(), "vote");
     expect(sent).toMatchObject([
       { preVote: true, term: 5 },
@@ -171,7 +171,7 @@ describe("pre-vote", () => {
   });
 
   it("a grant records no vote and does not reset the election timer", () => {
-    const node = new LoneNode();
+    const node = new SingleNode();
     node.pass(275);
     const granted = { kind: "voteReply", preVote: true, granted: true, term: 1 };
     expect(node.receive("n2", 1, vote([0, 0], { preVote: true }))).toMatchObject([granted]);
@@ -182,7 +182,7 @@ describe("pre-vote", () => {
   });
 
   it("is refused to a log that is behind, with the voter's own term", () => {
-    const node = new LoneNode({ log: [1, 2], term: 6 });
+    const node = new SingleNode({ log: [1, 2], term: 6 });
     expect(node.receive("n2", 7, vote([1, 1], { preVote: true }))).toMatchObject([
       { granted: false, term: 6 },
     ]);
@@ -192,7 +192,7 @@ describe("pre-vote", () => {
   });
 
   it("a late grant from an earlier round is ignored", () => {
-    const node = new LoneNode();
+    const node = new SingleNode();
     node.timeOut();
     node.receive("n2", 5, heartbeat);
     node.receive("n2", 1, { kind: "voteReply", preVote: true, granted: true });
@@ -270,7 +270,7 @@ describe("membership", () => {
   });
 
   it("one change at a time, and none before this term's no-op is committed", () => {
-    const node = new LoneNode();
+    const node = new SingleNode();
     node.lead();
     const change = (name: string) =>
       node.raft.proposeMembership({ kind: "addLearner", member: member(name) }, node.now);
@@ -284,7 +284,7 @@ describe("membership", () => {
   });
 
   it("an invalid change is refused, as is any change on a follower", () => {
-    const node = new LoneNode({ learners: ["n4"] });
+    const node = new SingleNode({ learners: ["n4"] });
     const changes = [
       { kind: "addLearner", member: member("n2") },
       { kind: "addLearner", member: member("n4") },
@@ -304,7 +304,7 @@ describe("membership", () => {
   });
 
   it("a learner with a new store id restarts replication", () => {
-    const node = new LoneNode({ learners: ["n4"] });
+    const node = new SingleNode({ learners: ["n4"] });
     node.lead();
     node.ack("n2", 1);
     node.ack("n4", 1);
@@ -338,14 +338,14 @@ describe("membership", () => {
 
 describe("proposals", () => {
   it("are accepted only by the leader", () => {
-    const node = new LoneNode();
+    const node = new SingleNode();
     expect(node.raft.propose([utf8("a")], node.now)).toEqual({ ok: false, reason: "NOT_LEADER" });
     node.receive("n2", 1, append([0, 0], [1]));
     expect(node.raft.propose([utf8("a")], node.now)).toEqual({ ok: false, reason: "NOT_LEADER" });
   });
 
   it("get their index and term", () => {
-    const node = new LoneNode();
+    const node = new SingleNode();
     node.lead();
     const first = node.raft.propose([utf8("a"), utf8("b")], node.now);
     expect(first).toEqual({ ok: true, firstIndex: 2, term: 1 });

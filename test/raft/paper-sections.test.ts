@@ -8,7 +8,7 @@ import type { MessageOf } from "../../src/raft/message.js";
 import { makeSnapshot } from "../../src/raft/snapshot.js";
 import { Cluster } from "./cluster.js";
 import { member, membershipOf } from "./sim-node.js";
-import { append, heartbeat, LoneNode, only, receivers, vote } from "./single-node.js";
+import { append, heartbeat, only, receivers, SingleNode, vote } from "./single-node.js";
 
 const granted = { kind: "voteReply", preVote: false, granted: true } as const;
 const refused = { kind: "voteReply", preVote: false, granted: false } as const;
@@ -17,7 +17,7 @@ const refused = { kind: "voteReply", preVote: false, granted: false } as const;
 function groupWithLogs(logs: Readonly<Record<string, readonly number[]>>, hardTerm: number) {
   const cluster = new Cluster({ voters: Object.keys(logs) });
   for (const [name, terms] of Object.entries(logs)) {
-    const given = new LoneNode({ voters: Object.keys(logs), log: terms, term: hardTerm });
+    const given = new SingleNode({ voters: Object.keys(logs), log: terms, term: hardTerm });
     cluster.node(name).crash();
     cluster.node(name).disk = given.node.disk;
     cluster.restart(name);
@@ -27,24 +27,24 @@ function groupWithLogs(logs: Readonly<Record<string, readonly number[]>>, hardTe
 
 describe("§5.1 Raft basics", () => {
   it("if one server's current term is smaller than the other's, then it updates its current term to the larger value", () => {
-    const node = new LoneNode({ term: 2 });
+    const node = new SingleNode({ term: 2 });
     node.receive("n2", 6, vote([0, 0]));
     expect(node.status.term).toBe(6);
   });
 
   it("if a candidate or leader discovers that its term is out of date, it immediately reverts to follower state", () => {
-    const candidate = new LoneNode();
+    const candidate = new SingleNode();
     candidate.campaign();
     candidate.receive("n2", 2, refused);
     expect(candidate.status).toMatchObject({ role: "follower", term: 2 });
-    const leader = new LoneNode();
+    const leader = new SingleNode();
     leader.lead();
     leader.receive("n2", 2, { kind: "heartbeatReply", readToken: undefined });
     expect(leader.status).toMatchObject({ role: "follower", term: 2 });
   });
 
   it("if a server receives a request with a stale term number, it rejects the request", () => {
-    const node = new LoneNode({ term: 5, log: [1] });
+    const node = new SingleNode({ term: 5, log: [1] });
     expect(node.receive("n2", 4, vote([9, 4]))).toMatchObject([{ ...refused, term: 5 }]);
     expect(node.receive("n2", 4, append([1, 1], [4]))).toMatchObject([{ term: 5 }]);
     expect(node.terms).toEqual([1]);
@@ -54,12 +54,12 @@ describe("§5.1 Raft basics", () => {
 
 describe("§5.2 Leader election", () => {
   it("when servers start up, they begin as followers", () => {
-    expect(new LoneNode().status.role).toBe("follower");
-    expect(new LoneNode({ term: 3, votedFor: "n1" }).status.role).toBe("follower");
+    expect(new SingleNode().status.role).toBe("follower");
+    expect(new SingleNode({ term: 3, votedFor: "n1" }).status.role).toBe("follower");
   });
 
   it("a server remains in follower state as long as it receives valid RPCs from a leader or candidate", () => {
-    const node = new LoneNode();
+    const node = new SingleNode();
     for (let i = 0; i < 20; i++) {
       node.pass(250);
       node.receive("n3", 1, heartbeat);
@@ -68,25 +68,25 @@ describe("§5.2 Leader election", () => {
   });
 
   it("each server will vote for at most one candidate in a given term, on a first-come-first-served basis", () => {
-    const node = new LoneNode();
+    const node = new SingleNode();
     expect(node.receive("n3", 1, vote([0, 0]))).toMatchObject([granted]);
     expect(node.receive("n2", 1, vote([0, 0]))).toMatchObject([refused]);
   });
 
   it("once a candidate wins an election, it sends heartbeat messages to all of the other servers to establish its authority", () => {
-    const node = new LoneNode({ learners: ["n4"] });
+    const node = new SingleNode({ learners: ["n4"] });
     expect(receivers(only(node.lead(), "append"))).toEqual(["n2", "n3", "n4"]);
   });
 
   it("if the leader's term is at least as large as the candidate's current term, then the candidate recognizes the leader as legitimate and returns to follower state", () => {
-    const node = new LoneNode();
+    const node = new SingleNode();
     node.campaign();
     node.receive("n3", 1, heartbeat);
     expect(node.status).toMatchObject({ role: "follower", leader: "n3" });
   });
 
   it("if the term in the RPC is smaller than the candidate's current term, then the candidate rejects the RPC and continues in candidate state", () => {
-    const node = new LoneNode({ term: 4 });
+    const node = new SingleNode({ term: 4 });
     node.campaign();
     node.receive("n3", 4, append([0, 0], [4]));
     expect(node.status).toMatchObject({ role: "candidate", term: 5, lastIndex: 0 });
@@ -115,7 +115,7 @@ describe("§5.2 Leader election", () => {
 
 describe("§5.3 Log replication", () => {
   it("the leader issues AppendEntries RPCs in parallel to each of the other servers", () => {
-    const node = new LoneNode({ voters: ["n1", "n2", "n3", "n4", "n5"] });
+    const node = new SingleNode({ voters: ["n1", "n2", "n3", "n4", "n5"] });
     node.lead();
     for (const name of ["n2", "n3", "n4", "n5"]) node.ack(name, 1);
     expect(receivers(only(node.propose("a"), "append"))).toEqual(["n2", "n3", "n4", "n5"]);
@@ -133,7 +133,7 @@ describe("§5.3 Log replication", () => {
   });
 
   it("a log entry is committed once the leader that created the entry has replicated it on a majority of the servers", () => {
-    const node = new LoneNode({ voters: ["n1", "n2", "n3", "n4", "n5"] });
+    const node = new SingleNode({ voters: ["n1", "n2", "n3", "n4", "n5"] });
     node.lead();
     node.ack("n2", 1);
     expect(node.status.commitIndex).toBe(0);
@@ -142,7 +142,7 @@ describe("§5.3 Log replication", () => {
   });
 
   it("this also commits all preceding entries in the leader's log, including entries created by previous leaders", () => {
-    const node = new LoneNode({ log: [1, 1, 2] });
+    const node = new SingleNode({ log: [1, 1, 2] });
     node.lead();
     node.ack("n2", 4);
     expect(node.status.commitIndex).toBe(4);
@@ -150,7 +150,7 @@ describe("§5.3 Log replication", () => {
   });
 
   it("the leader includes the highest index it knows to be committed in future AppendEntries RPCs (including heartbeats)", () => {
-    const node = new LoneNode();
+    const node = new SingleNode();
     node.lead();
     // Sent immediately, not with the next heartbeat.
     expect(only(node.ack("n2", 1), "commit", "n2")).toMatchObject([{ commitIndex: 1 }]);
@@ -168,7 +168,7 @@ describe("§5.3 Log replication", () => {
   });
 
   it("a leader never overwrites or deletes entries in its log (Leader Append-Only)", () => {
-    const node = new LoneNode({ log: [1, 1] });
+    const node = new SingleNode({ log: [1, 1] });
     node.lead();
     node.propose("a");
     const before = node.terms;
@@ -223,19 +223,19 @@ describe("§5.3 Log replication", () => {
 
 describe("§5.4 Safety", () => {
   it("if the logs have last entries with different terms, then the log with the later term is more up-to-date", () => {
-    const node = new LoneNode({ log: [1, 1, 1, 2] });
+    const node = new SingleNode({ log: [1, 1, 1, 2] });
     expect(node.receive("n2", 4, vote([9, 1]))).toMatchObject([refused]);
     expect(node.receive("n2", 5, vote([1, 3]))).toMatchObject([granted]);
   });
 
   it("if the logs end with the same term, then whichever log is longer is more up-to-date", () => {
-    const node = new LoneNode({ log: [1, 2, 2] });
+    const node = new SingleNode({ log: [1, 2, 2] });
     expect(node.receive("n2", 4, vote([2, 2]))).toMatchObject([refused]);
     expect(node.receive("n2", 5, vote([3, 2]))).toMatchObject([granted]);
   });
 
   it("Raft never commits log entries from previous terms by counting replicas (Figure 8)", () => {
-    const node = new LoneNode({ voters: ["n1", "n2", "n3", "n4", "n5"], log: [1, 2], term: 3 });
+    const node = new SingleNode({ voters: ["n1", "n2", "n3", "n4", "n5"], log: [1, 2], term: 3 });
     node.lead();
     node.ack("n2", 2);
     node.ack("n3", 2);
@@ -260,7 +260,7 @@ describe("§5.5 Follower and candidate crashes", () => {
   });
 
   it("Raft RPCs are idempotent, so this causes no harm", () => {
-    const node = new LoneNode({ log: [1] });
+    const node = new SingleNode({ log: [1] });
     const body = append([1, 1], [1, 1], 2);
     const first = node.receive("n2", 1, body);
     expect(node.receive("n2", 1, body)).toEqual(first);
@@ -271,7 +271,7 @@ describe("§5.5 Follower and candidate crashes", () => {
 
 describe("§6 Cluster membership changes", () => {
   it("servers disregard RequestVote RPCs when they believe a current leader exists: it does not update its term or grant its vote", () => {
-    const node = new LoneNode();
+    const node = new SingleNode();
     node.receive("n2", 1, heartbeat);
     node.pass(275);
     expect(node.receive("n3", 9, vote([9, 9]))).toEqual([]);
@@ -279,14 +279,14 @@ describe("§6 Cluster membership changes", () => {
   });
 
   it("within the minimum election timeout of hearing from a current leader (and not later)", () => {
-    const node = new LoneNode();
+    const node = new SingleNode();
     node.receive("n2", 1, heartbeat);
     node.pass(300);
     expect(node.receive("n3", 9, vote([9, 9]))).toMatchObject([granted]);
   });
 
   it("new servers join the cluster as non-voting members (the leader replicates log entries to them, but they are not considered for majorities)", () => {
-    const node = new LoneNode({ voters: ["n1", "n2", "n3"], learners: ["n4", "n5"] });
+    const node = new SingleNode({ voters: ["n1", "n2", "n3"], learners: ["n4", "n5"] });
     node.lead();
     node.ack("n4", 1);
     node.ack("n5", 1);
@@ -297,7 +297,7 @@ describe("§6 Cluster membership changes", () => {
   });
 
   it("a server always uses the latest configuration in its log, regardless of whether the entry is committed", () => {
-    const node = new LoneNode();
+    const node = new SingleNode();
     node.lead();
     node.ack("n2", 1);
     node.raft.proposeMembership({ kind: "addLearner", member: member("n4") }, node.now);
@@ -324,13 +324,13 @@ function chunk(offset: number, length: number, state = "abcdefgh"): MessageOf<"s
 
 describe("§7 Log compaction (Figure 13: InstallSnapshot RPC)", () => {
   it("1. Reply immediately if term < currentTerm", () => {
-    const node = new LoneNode({ term: 4 });
+    const node = new SingleNode({ term: 4 });
     expect(node.receive("n2", 3, chunk(0, 100))).toMatchObject([{ term: 4 }]);
     expect(node.node.installs).toBe(0);
   });
 
   it("2. Create new snapshot file if first chunk (offset is 0)", () => {
-    const node = new LoneNode();
+    const node = new SingleNode();
     node.receive("n2", 3, chunk(0, 4));
     // Chunks of different snapshots must not be mixed.
     node.receive("n2", 3, chunk(0, 4, "ABCDEFGH"));
@@ -339,7 +339,7 @@ describe("§7 Log compaction (Figure 13: InstallSnapshot RPC)", () => {
   });
 
   it("3. Write data into snapshot file at given offset", () => {
-    const node = new LoneNode();
+    const node = new SingleNode();
     node.receive("n2", 3, chunk(0, 4));
     expect(node.receive("n2", 3, chunk(8, 100))).toMatchObject([{ nextOffset: 4 }]);
     node.receive("n2", 3, chunk(4, 100));
@@ -347,14 +347,14 @@ describe("§7 Log compaction (Figure 13: InstallSnapshot RPC)", () => {
   });
 
   it("4. Reply and wait for more data chunks if done is false", () => {
-    const node = new LoneNode();
+    const node = new SingleNode();
     const sent = node.receive("n2", 3, chunk(0, 4));
     expect(sent).toMatchObject([{ kind: "snapshotReply", lastIndex: 5, nextOffset: 4 }]);
     expect(node.node.installs).toBe(0);
   });
 
   it("5. Save snapshot file", () => {
-    const node = new LoneNode();
+    const node = new SingleNode();
     const sent = node.receive("n2", 3, chunk(0, 100));
     expect(sent).toMatchObject([{ kind: "appendAccepted", matchIndex: 5 }]);
     node.node.crash();
@@ -364,7 +364,7 @@ describe("§7 Log compaction (Figure 13: InstallSnapshot RPC)", () => {
   });
 
   it("6. If existing log entry has same index and term as snapshot's last included entry, retain log entries following it and reply", () => {
-    const node = new LoneNode({ log: [1, 1, 2, 2, 2, 2, 2], term: 3 });
+    const node = new SingleNode({ log: [1, 1, 2, 2, 2, 2, 2], term: 3 });
     const sent = node.receive("n2", 3, chunk(0, 100));
     expect(sent).toMatchObject([{ kind: "appendAccepted", matchIndex: 5 }]);
     expect(node.status).toMatchObject({ lastIndex: 7, commitIndex: 5 });
@@ -372,14 +372,14 @@ describe("§7 Log compaction (Figure 13: InstallSnapshot RPC)", () => {
   });
 
   it("7. Discard the entire log", () => {
-    const node = new LoneNode({ log: [1, 1, 1, 1, 1, 1, 1], term: 3 });
+    const node = new SingleNode({ log: [1, 1, 1, 1, 1, 1, 1], term: 3 });
     node.receive("n2", 3, chunk(0, 100));
     expect(node.status).toMatchObject({ lastIndex: 5, purgedIndex: 5 });
     expect(node.node.disk.entries.size).toBe(0);
   });
 
   it("8. Reset state machine using snapshot contents (and load snapshot's cluster configuration)", () => {
-    const node = new LoneNode({ log: [1, 1], commit: 2 });
+    const node = new SingleNode({ log: [1, 1], commit: 2 });
     expect(node.node.words).toEqual(["1/1", "2/1"]);
     node.receive("n2", 3, chunk(0, 100));
     expect(node.node.words).toEqual(["abcdefgh"]);
@@ -387,21 +387,21 @@ describe("§7 Log compaction (Figure 13: InstallSnapshot RPC)", () => {
   });
 
   it("last included index and term support the AppendEntries consistency check for the first log entry following the snapshot", () => {
-    const node = new LoneNode();
+    const node = new SingleNode();
     node.receive("n2", 3, chunk(0, 100));
     expect(node.receive("n2", 3, append([5, 3], [3]))).toMatchObject([{ kind: "appendRejected" }]);
     expect(node.receive("n2", 3, append([5, 2], [3]))).toMatchObject([{ matchIndex: 6 }]);
   });
 
   it("if the follower receives a snapshot that describes a prefix of its log, the entries covered are not applied again", () => {
-    const node = new LoneNode({ log: [1, 1, 1, 1, 1, 1, 1], commit: 6, term: 3 });
+    const node = new SingleNode({ log: [1, 1, 1, 1, 1, 1, 1], commit: 6, term: 3 });
     const sent = node.receive("n2", 3, chunk(0, 100));
     expect(sent).toMatchObject([{ kind: "appendAccepted", matchIndex: 6 }]);
     expect(node.node.words).toHaveLength(6);
   });
 
   it("the leader must send snapshots when it has already discarded the next log entry that it needs to send to a follower", () => {
-    const node = new LoneNode({ log: [1, 1, 1, 1] });
+    const node = new SingleNode({ log: [1, 1, 1, 1] });
     node.lead();
     node.ack("n2", 5);
     node.node.compact();

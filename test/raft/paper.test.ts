@@ -5,13 +5,13 @@
 import { describe, expect, it } from "vitest";
 import { logIndex } from "../../src/model/ids.js";
 import { Cluster } from "./cluster.js";
-import { append, entriesOf, heartbeat, LoneNode, only, receivers, vote } from "./single-node.js";
+import { append, entriesOf, heartbeat, only, receivers, SingleNode, vote } from "./single-node.js";
 
 const granted = { kind: "voteReply", preVote: false, granted: true } as const;
 const refused = { kind: "voteReply", preVote: false, granted: false } as const;
 
 /** A follower whose leader is long gone, so that R5 does not make it ignore vote requests. */
-const follower = (given = {}) => new LoneNode({ ...given });
+const follower = (given = {}) => new SingleNode({ ...given });
 
 describe("Figure 2, State", () => {
   it("currentTerm: latest term server has seen (initialized to 0 on first boot, increases monotonically)", () => {

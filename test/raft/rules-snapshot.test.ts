@@ -6,11 +6,11 @@ import { logIndex, term } from "../../src/model/ids.js";
 import { makeSnapshot } from "../../src/raft/snapshot.js";
 import { Cluster } from "./cluster.js";
 import { membershipOf } from "./sim-node.js";
-import { LoneNode } from "./single-node.js";
+import { SingleNode } from "./single-node.js";
 
 describe("R6 snapshots", () => {
   it("R6 the log is purged only up to a snapshot of applied state", () => {
-    const node = new LoneNode({ log: [1, 1, 1], commit: 2 });
+    const node = new SingleNode({ log: [1, 1, 1], commit: 2 });
     expect(() => node.raft.makeSnapshot(logIndex(3), utf8("[]"))).toThrow(/applied/);
     const snapshot = node.raft.makeSnapshot(logIndex(2), utf8("[]"));
     if (snapshot === undefined) throw new Error("no snapshot");
@@ -20,7 +20,7 @@ describe("R6 snapshots", () => {
   });
 
   it("R6 the membership of a snapshot counts as committed as soon as it is accepted", () => {
-    const node = new LoneNode({ learners: ["n9"] });
+    const node = new SingleNode({ learners: ["n9"] });
     const data = utf8("[]");
     const membership = membershipOf(["n1", "n2"], []);
     const { meta } = makeSnapshot({

@@ -4,7 +4,7 @@ import { describe, expect, it } from "vitest";
 import { logIndex, term } from "../../src/model/ids.js";
 import { Cluster } from "./cluster.js";
 import { member } from "./sim-node.js";
-import { LoneNode, only, receivers, vote } from "./single-node.js";
+import { only, receivers, SingleNode, vote } from "./single-node.js";
 
 const granted = { kind: "voteReply", preVote: false, granted: true } as const;
 const refused = { kind: "voteReply", preVote: false, granted: false } as const;
@@ -13,7 +13,7 @@ const five = ["n1", "n2", "n3", "n4", "n5"];
 
 describe("R9 a voter with a different store id", () => {
   it("R9 its votes and pre-votes do not count", () => {
-    const node = new LoneNode();
+    const node = new SingleNode();
     node.timeOut();
     node.receive("n2", 1, preGranted, "empty");
     expect(node.status.role).toBe("preCandidate");
@@ -25,7 +25,7 @@ describe("R9 a voter with a different store id", () => {
   });
 
   it("R9 its acknowledgements do not count, but it receives entries", () => {
-    const node = new LoneNode();
+    const node = new SingleNode();
     node.lead();
     node.ack("n2", 1, "empty");
     expect(node.status).toMatchObject({ commitIndex: 0 });
@@ -41,7 +41,7 @@ describe("R9 a voter with a different store id", () => {
   });
 
   it("R9 acknowledgements from its original store still count", () => {
-    const node = new LoneNode({ voters: five });
+    const node = new SingleNode({ voters: five });
     node.lead();
     node.ack("n2", 1);
     node.ack("n2", 0, "empty");
@@ -50,7 +50,7 @@ describe("R9 a voter with a different store id", () => {
   });
 
   it("R9 it does not confirm reads", () => {
-    const node = new LoneNode();
+    const node = new SingleNode();
     node.lead();
     node.ack("n2", 1);
     node.raft.readIndex(1);
@@ -61,7 +61,7 @@ describe("R9 a voter with a different store id", () => {
   });
 
   it("R9 it does not count towards check-quorum", () => {
-    const node = new LoneNode();
+    const node = new SingleNode();
     node.lead();
     const reply = { kind: "heartbeatReply", readToken: undefined } as const;
     for (let i = 0; i < 7; i++) {
@@ -72,7 +72,7 @@ describe("R9 a voter with a different store id", () => {
   });
 
   it("R9 it neither campaigns nor grants", () => {
-    const node = new LoneNode({ store: "empty" });
+    const node = new SingleNode({ store: "empty" });
     expect(node.pass(5000)).toEqual([]);
     expect(node.receive("n2", 9, vote([9, 9]))).toEqual([]);
     expect(node.receive("n2", 9, vote([9, 9], { preVote: true }))).toEqual([]);
@@ -83,7 +83,7 @@ describe("R9 a voter with a different store id", () => {
   it("R9 it forgets a leader that fell silent, as a voter does", () => {
     const heartbeat = { commitIndex: logIndex(0), commitTerm: term(0), readToken: undefined };
     for (const store of [undefined, "empty"]) {
-      const node = new LoneNode(store === undefined ? {} : { store });
+      const node = new SingleNode(store === undefined ? {} : { store });
       node.receive("n2", 1, { kind: "heartbeat", ...heartbeat });
       expect(node.status.leader).toBe("n2");
       node.pass(1000);
@@ -92,7 +92,7 @@ describe("R9 a voter with a different store id", () => {
   });
 
   it("R9 it gets no vote, and its term is ignored", () => {
-    const node = new LoneNode({ term: 3 });
+    const node = new SingleNode({ term: 3 });
     expect(node.receive("n2", 9, vote([9, 9]), "empty")).toEqual([]);
     expect(node.receive("n2", 9, vote([9, 9], { preVote: true }), "empty")).toEqual([]);
     node.receive("n2", 9, refused, "empty");
@@ -100,7 +100,7 @@ describe("R9 a voter with a different store id", () => {
   });
 
   it("R9 leadership is not handed to it", () => {
-    const node = new LoneNode();
+    const node = new SingleNode();
     node.lead();
     node.ack("n2", 1, "empty");
     node.ack("n3", 1);

@@ -7,7 +7,7 @@ import { instant } from "../../src/base/time.js";
 import { logIndex, term } from "../../src/model/ids.js";
 import { index } from "../../src/raft/log-entry.js";
 import { Cluster } from "./cluster.js";
-import { append, heartbeat, LoneNode, only, vote } from "./single-node.js";
+import { append, heartbeat, only, SingleNode, vote } from "./single-node.js";
 
 const granted = { kind: "voteReply", preVote: false, granted: true } as const;
 const preGranted = { kind: "voteReply", preVote: true, granted: true } as const;
@@ -15,7 +15,7 @@ const five = ["n1", "n2", "n3", "n4", "n5"];
 
 describe("R1 one synced batch before anything that promises durability", () => {
   it("R1 term, vote and entries of one Ready are in one batch", () => {
-    const node = new LoneNode();
+    const node = new SingleNode();
     node.hand("n2", 4, append([0, 0], [4, 4]));
     const before = node.node.disk.syncs;
     node.work();
@@ -26,7 +26,7 @@ describe("R1 one synced batch before anything that promises durability", () => {
   });
 
   it("R1 an acknowledgement of entries waits for the batch that holds them", () => {
-    const node = new LoneNode();
+    const node = new SingleNode();
     node.hand("n2", 1, append([0, 0], [1]));
     expect(only(node.node.begin(), "appendAccepted")).toEqual([]);
     expect(only(node.node.begin(), "appendAccepted")).toEqual([]);
@@ -35,7 +35,7 @@ describe("R1 one synced batch before anything that promises durability", () => {
   });
 
   it("R1 what arrives while a batch is being written is acknowledged only after the next", () => {
-    const node = new LoneNode();
+    const node = new SingleNode();
     node.hand("n2", 1, append([0, 0], [1]));
     node.node.begin();
     node.hand("n2", 1, append([1, 1], [1]));
@@ -45,7 +45,7 @@ describe("R1 one synced batch before anything that promises durability", () => {
   });
 
   it("R1 a candidate asks for votes, and counts its own, only once its vote is durable", () => {
-    const node = new LoneNode();
+    const node = new SingleNode();
     node.timeOut();
     node.hand("n2", 1, preGranted);
     expect(node.node.begin()).toEqual([]);
@@ -57,7 +57,7 @@ describe("R1 one synced batch before anything that promises durability", () => {
   });
 
   it("R1 the end of an earlier batch does not make a later vote durable", () => {
-    const node = new LoneNode({ voters: ["n1"] });
+    const node = new SingleNode({ voters: ["n1"] });
     node.node.crash();
     node.node.start(node.now);
     node.node.begin();
@@ -73,7 +73,7 @@ describe("R1 one synced batch before anything that promises durability", () => {
   });
 
   it("R1 a leader counts itself only for what its own finished batches hold", () => {
-    const node = new LoneNode();
+    const node = new SingleNode();
     node.lead();
     node.ack("n2", 1);
     node.raft.propose([utf8("a")], node.now);
@@ -90,7 +90,7 @@ describe("R1 one synced batch before anything that promises durability", () => {
   });
 
   it("R1 a leader sends entries at once but counts itself only after its own batch", () => {
-    const node = new LoneNode();
+    const node = new SingleNode();
     node.lead();
     node.ack("n2", 1);
     node.ack("n3", 1);
@@ -105,7 +105,7 @@ describe("R1 one synced batch before anything that promises durability", () => {
   });
 
   it("R1 a truncation that overlaps a batch in flight is repaired by the next", () => {
-    const node = new LoneNode({ log: [1] });
+    const node = new SingleNode({ log: [1] });
     node.hand("n2", 2, append([1, 1], [2, 2, 2]));
     node.node.begin();
     node.hand("n3", 3, append([2, 2], [3]));
@@ -122,7 +122,7 @@ describe("R1 one synced batch before anything that promises durability", () => {
 
 describe("R2 truncate only at a real conflict", () => {
   it("R2 an older, shorter append truncates nothing", () => {
-    const node = new LoneNode({ log: [1, 1, 1, 1] });
+    const node = new SingleNode({ log: [1, 1, 1, 1] });
     node.receive("n2", 1, append([1, 1], [1]));
     node.receive("n2", 1, append([0, 0], []));
     expect(node.terms).toEqual([1, 1, 1, 1]);
@@ -130,12 +130,12 @@ describe("R2 truncate only at a real conflict", () => {
   });
 
   it("R2 a truncation at or below the commit index stops the process", () => {
-    const node = new LoneNode({ log: [1, 1, 1], commit: 2 });
+    const node = new SingleNode({ log: [1, 1, 1], commit: 2 });
     expect(() => node.receive("n2", 2, append([1, 1], [2]))).toThrow(/R2/);
   });
 
   it("R2 committed entries are protected even before they are durable locally", () => {
-    const node = new LoneNode({ log: [1] });
+    const node = new SingleNode({ log: [1] });
     node.hand("n2", 1, append([1, 1], [1, 1], 3));
     expect(node.status.commitIndex).toBe(1);
     expect(() => node.hand("n3", 2, append([1, 1], [2]))).toThrow(/R2/);
@@ -144,7 +144,7 @@ describe("R2 truncate only at a real conflict", () => {
 
 describe("R3 only entries of the current term commit by counting", () => {
   it("R3 a leader commits entries of earlier terms only with one of its own", () => {
-    const node = new LoneNode({ log: [1, 1, 2] });
+    const node = new SingleNode({ log: [1, 1, 2] });
     node.lead();
     node.ack("n2", 3);
     node.ack("n3", 3);
@@ -154,7 +154,7 @@ describe("R3 only entries of the current term commit by counting", () => {
   });
 
   it("R3 learners are never counted", () => {
-    const node = new LoneNode({ learners: ["n8", "n9"] });
+    const node = new SingleNode({ learners: ["n8", "n9"] });
     node.lead();
     node.ack("n8", 1);
     node.ack("n9", 1);
@@ -162,7 +162,7 @@ describe("R3 only entries of the current term commit by counting", () => {
   });
 
   it("R3 a learner does not campaign, but votes in case it has been promoted", () => {
-    const node = new LoneNode({ voters: ["n2", "n3", "n4"], learners: ["n1"] });
+    const node = new SingleNode({ voters: ["n2", "n3", "n4"], learners: ["n1"] });
     expect(node.pass(5000)).toEqual([]);
     expect(node.receive("n2", 9, vote([9, 9]))).toMatchObject([
       { kind: "voteReply", granted: true },
@@ -175,8 +175,8 @@ describe("R4 ReadIndex", () => {
   const heartbeatReply = (counter: number, inTerm = 1) =>
     ({ kind: "heartbeatReply", readToken: { term: term(inTerm), counter } }) as const;
 
-  function leaderOf(voters: readonly string[]): LoneNode {
-    const node = new LoneNode({ voters });
+  function leaderOf(voters: readonly string[]): SingleNode {
+    const node = new SingleNode({ voters });
     node.lead();
     for (const name of voters) if (name !== "n1") node.ack(name, 1);
     return node;
@@ -222,7 +222,7 @@ describe("R4 ReadIndex", () => {
   });
 
   it("R4 nothing is confirmed before this term's no-op is committed", () => {
-    const node = new LoneNode({ log: [1, 1] });
+    const node = new SingleNode({ log: [1, 1] });
     node.lead();
     node.raft.readIndex(1);
     expect(only(node.work(), "heartbeat")).toEqual([]);
@@ -254,7 +254,7 @@ describe("R4 ReadIndex", () => {
   });
 
   it("R4 a group of one confirms at once", () => {
-    const node = new LoneNode({ voters: ["n1"], learners: ["n2"] });
+    const node = new SingleNode({ voters: ["n1"], learners: ["n2"] });
     node.lead();
     node.raft.readIndex(1);
     node.work();
@@ -276,7 +276,7 @@ describe("R4 ReadIndex", () => {
   });
 
   it("R4 more reads than the cap are refused", () => {
-    const node = new LoneNode({ config: { maxPendingReads: 2 } });
+    const node = new SingleNode({ config: { maxPendingReads: 2 } });
     node.lead();
     expect([1, 2, 3].map((token) => node.raft.readIndex(token))).toEqual([true, true, false]);
   });
@@ -284,20 +284,20 @@ describe("R4 ReadIndex", () => {
 
 describe("R5 votes are denied while a leader is active", () => {
   it("R5 pre-votes too", () => {
-    const node = new LoneNode();
+    const node = new SingleNode();
     node.receive("n2", 1, heartbeat);
     expect(node.receive("n3", 2, vote([9, 9], { preVote: true }))).toEqual([]);
   });
 
   it("R5 a leader denies them while it leads", () => {
-    const node = new LoneNode();
+    const node = new SingleNode();
     node.lead();
     expect(node.receive("n3", 9, vote([9, 9]))).toEqual([]);
     expect(node.status).toMatchObject({ role: "leader", term: 1 });
   });
 
   it("R5 the vote request of a leadership transfer passes", () => {
-    const node = new LoneNode();
+    const node = new SingleNode();
     node.receive("n2", 1, heartbeat);
     expect(node.receive("n3", 2, vote([9, 1], { transfer: true }))).toMatchObject([granted]);
   });
@@ -318,7 +318,7 @@ describe("R5 votes are denied while a leader is active", () => {
   it("R5 a follower with a higher term can rejoin, because the leader steps down", () => {
     const cluster = new Cluster();
     cluster.elect("n1");
-    const ahead = new LoneNode({ term: 9 });
+    const ahead = new SingleNode({ term: 9 });
     cluster.node("n3").crash();
     cluster.node("n3").disk = ahead.node.disk;
     cluster.restart("n3");
@@ -341,7 +341,7 @@ describe("R5 votes are denied while a leader is active", () => {
 describe("R12 a node with a slow disk", () => {
   /** A follower of n2 whose disk took 800 ms for an entry; the leader has just died. */
   const slowFollower = () => {
-    const node = new LoneNode();
+    const node = new SingleNode();
     node.hand("n2", 1, append([0, 0], [1]));
     node.node.begin();
     for (let passed = 0; passed < 800; passed += 25) {

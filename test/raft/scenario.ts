@@ -8,7 +8,7 @@ import type { LogEntry } from "../../src/raft/log-entry.js";
 import type { RaftMessage } from "../../src/raft/message.js";
 import { Cluster } from "./cluster.js";
 import { member } from "./sim-node.js";
-import { LoneNode } from "./single-node.js";
+import { SingleNode } from "./single-node.js";
 
 /**
  * Runs the text and gives it back with the output it should have. A block is one or more commands,
@@ -106,7 +106,7 @@ class Scenario {
     const voters = [...this.#cluster.nodes.keys()];
     const node = this.#cluster.node(name);
     node.crash();
-    node.disk = new LoneNode({ voters, log: terms }).node.disk;
+    node.disk = new SingleNode({ voters, log: terms }).node.disk;
     this.#cluster.restart(name);
   }
 

@@ -29,7 +29,7 @@ export function entriesOf(from: number, terms: readonly number[]): LogEntry[] {
   });
 }
 
-export class LoneNode {
+export class SingleNode {
   readonly node: SimNode;
   now: Instant = instant(0);
   /** The batches that were handed out, newest last. */

@@ -14,7 +14,7 @@ import { createStepProgram } from "../../src/redis/executor.js";
 import { decodeResult, PreparedCall, type StepCall } from "../../src/redis/steps.js";
 import { bytesOf, textOf } from "../../src/redis/types/args.js";
 import { build } from "../built-programs.js";
-import { LoneShard } from "../cache/single-shard.js";
+import { SingleShard } from "../cache/single-shard.js";
 import { generateEpisode } from "./differential/episodes.js";
 import { families } from "./differential/generators.js";
 import { type RedisNode, startRedisNode } from "./redis-node.js";
@@ -51,11 +51,11 @@ function detached(program: StepProgram, onTrip?: () => void): StepProgram {
   };
 }
 
-function transact(shard: LoneShard, commands: readonly (readonly string[])[]): string[] {
+function transact(shard: SingleShard, commands: readonly (readonly string[])[]): string[] {
   return perform(shard, { kind: "commands", commands: commands.map((one) => one.map(bytesOf)) });
 }
 
-function perform(shard: LoneShard, work: StepCall["work"]): string[] {
+function perform(shard: SingleShard, work: StepCall["work"]): string[] {
   const tag = utf8("{k}");
   const call = new PreparedCall({ version: 2, watched: [], isKept: false, work, tag }, 4);
   const rest = { isRead: false, writeConcern: undefined, identity: undefined } as const;
@@ -69,7 +69,7 @@ it.each(Object.keys(families))("matches %s command results in the background", (
   const [main, background] = [
     createStepProgram(stillWorld()),
     detached(createStepProgram(stillWorld())),
-  ].map((steps) => new LoneShard({ steps })) as [LoneShard, LoneShard];
+  ].map((steps) => new SingleShard({ steps })) as [SingleShard, SingleShard];
   const { store } = background;
   const evaluate = store.evaluate.bind(store);
   store.evaluate = (request, at) => evaluate({ ...(request as StepRequest), isReplay: true }, at);
@@ -91,7 +91,7 @@ it.each(Object.keys(families))("matches %s command results in the background", (
 it("needs few round trips for the keys that a script derives from a list", () => {
   let trips = 0;
   const steps = detached(createStepProgram(stillWorld()), () => trips++);
-  const shard = new LoneShard({ steps });
+  const shard = new SingleShard({ steps });
   const ids = Array.from({ length: 1000 }, (_, at) => `${at}`);
   transact(shard, [
     ["RPUSH", "ids", ...ids],

@@ -6,7 +6,7 @@ import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
-import { build, endOf, launch, programs, type Said } from "../built-programs.js";
+import { build, type CapturedProcess, endOf, launch, programs } from "../built-programs.js";
 import { eventually } from "../eventually.js";
 import { home } from "../house/scratch.js";
 import { PortBlock } from "../support/port-block.js";
@@ -32,7 +32,7 @@ afterEach(async () => {
   for (const folder of folders.splice(0)) rmSync(folder, { recursive: true, force: true });
 });
 
-function run(program: string, args: readonly string[]): Said {
+function run(program: string, args: readonly string[]): CapturedProcess {
   const output = launch(program, args);
   started.push(output.child);
   return output;
@@ -48,12 +48,12 @@ function scratch(): string {
 let portsTaken = 0;
 const basePort = (): number => ports.base + nodesMax * portsTaken++;
 
-function startCluster(data: string, port: number, more: readonly string[] = []): Said {
+function startCluster(data: string, port: number, more: readonly string[] = []): CapturedProcess {
   const args = ["--data", data, "--base-port", String(port), "--shards", "8"];
   return run(programs.starter, [...args, ...more]);
 }
 
-const untilUp = (cluster: Said): Promise<unknown> =>
+const untilUp = (cluster: CapturedProcess): Promise<unknown> =>
   eventually(() => expect(cluster.output()).toContain("Holdfast is up"));
 
 async function statusOf(httpPort: number, path: string): Promise<number> {

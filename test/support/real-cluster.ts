@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect } from "vitest";
 import { type CacheClient, type ClusterStatus, connect } from "../../src/sdk/index.js";
-import { build, endOf, launch, programs, type Said } from "../built-programs.js";
+import { build, type CapturedProcess, endOf, launch, programs } from "../built-programs.js";
 import { eventually } from "../eventually.js";
 import { untilHealthy } from "./cluster-health.js";
 import { PortBlock } from "./port-block.js";
@@ -25,8 +25,8 @@ export class RealCluster implements AsyncDisposable {
   readonly #ports: PortBlock;
   readonly #flags: readonly string[];
   readonly #pids = new Map<string, number>();
-  readonly #nodes: Said[] = [];
-  #starter: Said;
+  readonly #nodes: CapturedProcess[] = [];
+  #starter: CapturedProcess;
   #client: CacheClient | undefined;
 
   private constructor(ports: PortBlock, nodes: number, flags: readonly string[]) {
@@ -55,7 +55,7 @@ export class RealCluster implements AsyncDisposable {
   }
 
   /** The launcher's process. */
-  get starter(): Said {
+  get starter(): CapturedProcess {
     return this.#starter;
   }
 
@@ -115,19 +115,19 @@ export class RealCluster implements AsyncDisposable {
   }
 
   /** Starts a node that has ended, with the command that the launcher prints, from any folder. */
-  restart(node: string, folder = tmpdir(), flags: readonly string[] = []): Said {
+  restart(node: string, folder = tmpdir(), flags: readonly string[] = []): CapturedProcess {
     return this.#launchNode(node, ["--config", this.configOf(node), ...flags], folder);
   }
 
   /** Starts a node with an empty data directory; it joins the cluster of another one. */
-  join(node: string, at: string): Said {
+  join(node: string, at: string): CapturedProcess {
     const [listen, http] = [this.addressOf(node), this.httpOf(node)];
     const location = ["--data", join(this.data, `${node}-new`), "--listen", listen, "--http", http];
     const flags = ["--id", node, ...location, "--join", this.addressOf(at), "--memory", "256mb"];
     return this.#launchNode(node, flags, tmpdir());
   }
 
-  #launchNode(node: string, flags: readonly string[], folder: string): Said {
+  #launchNode(node: string, flags: readonly string[], folder: string): CapturedProcess {
     const output = launch(programs.node, flags, folder);
     this.#nodes.push(output);
     const { pid } = output.child;

@@ -46,7 +46,7 @@ export class BatchView implements StepItems, StepItem {
   key: Uint8Array = emptyBytes;
   value: Uint8Array = emptyBytes;
   version = 0 as Sequence;
-  /** The primary of the current key; undefined = it is not here, and the view cannot be used. */
+  /** The primary of the current key; undefined if it is not here, and the view cannot be used. */
   primary: ShardFastPath | undefined = undefined;
   change: BatchChange | undefined = undefined;
   readonly #batch: FastPath;
@@ -58,7 +58,7 @@ export class BatchView implements StepItems, StepItem {
   #route!: FastPathRoute;
   #scope: KeyScope = "key";
   #isRead = false;
-  /** undefined = the key has not been looked up. */
+  /** Undefined if the key has not been looked up. */
   #exists: boolean | undefined = undefined;
   /** By the shard's clock; 0 = never. */
   #expiry = 0 as ShardTime;
@@ -78,7 +78,7 @@ export class BatchView implements StepItems, StepItem {
     return this.primary ?? decline();
   }
 
-  /** Starts an operation. False = no batch can use its first key. */
+  /** Starts an operation. Returns false if no batch can use its first key. */
   open(route: FastPathRoute, key: Uint8Array, scope: KeyScope, isRead: boolean): boolean {
     this.#route = route;
     this.#scope = isRead ? scope : "key";
@@ -89,7 +89,8 @@ export class BatchView implements StepItems, StepItem {
   }
 
   /**
-   * Logs the change, if any, which invalidates the values that were read. False = declined.
+   * Logs the change, if any, which invalidates the values that were read. Returns false if it is
+   * declined.
    * @param replyCode what a retry with this identity is answered
    */
   commit(identity?: RequestIdentity, replyCode = 0): boolean {

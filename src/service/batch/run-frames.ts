@@ -75,11 +75,13 @@ export type ReceivedCommand = {
 };
 
 export type FrameExecutor = {
-  /** Begins a batch. False = none of its commands can run. */
+  /** Begins a batch. Returns false if none of its commands can run. */
   begin(namespace: string): boolean;
-  /** Writes the reply and returns its record's sequence. undefined = it has had no effect. */
+  /**
+   * Writes the reply and returns its record's sequence. Returns undefined if it has had no effect.
+   */
   serve(command: ReceivedCommand, replies: ReplyWriter): Sequence | undefined;
-  /** False = the lease has ended, so no reply may leave. */
+  /** Returns false if the lease has ended, so no reply may leave. */
   end(): boolean;
 };
 
@@ -138,7 +140,7 @@ function senderOf(reader: Reader, view: DataView): ReceivedCommand {
 }
 
 /**
- * Gives the commands their outcomes. False = these are unknown.
+ * Gives the commands their outcomes. Returns false if these are unknown.
  * @throws {DecodeError} when the response is malformed
  */
 export function decodeResponse(response: Uint8Array, commands: readonly RemoteCommand[]): boolean {

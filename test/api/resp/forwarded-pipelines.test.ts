@@ -17,7 +17,7 @@ import { decodeResult, PreparedCall } from "../../../src/redis/steps.js";
 import { type CacheClient, connect } from "../../../src/sdk/index.js";
 import { RunForwarder } from "../../../src/service/batch/run-forwarder.js";
 import { PeerRequests } from "../../../src/service/peer-requests.js";
-import { LoneShard } from "../../cache/single-shard.js";
+import { SingleShard } from "../../cache/single-shard.js";
 import { eventually } from "../../eventually.js";
 import { type RedisNode, startRedisNode } from "../../redis/redis-node.js";
 import { stillWorld } from "../../redis/step-world.js";
@@ -336,7 +336,7 @@ describe("on a forwarding node", () => {
 describe("a batched pipeline operation", () => {
   const steps = createStepProgram(stillWorld());
 
-  function run(shard: LoneShard, ...lines: readonly string[]) {
+  function run(shard: SingleShard, ...lines: readonly string[]) {
     const commands = lines.map((line) => line.split(" ").map(utf8));
     const work = { kind: "pipeline", commands } as const;
     const call = new PreparedCall({ version: 2, watched: [], isKept: false, work }, 3);
@@ -349,24 +349,30 @@ describe("a batched pipeline operation", () => {
   }
 
   it("does not hide a delete, which must reach the replicas, behind a later write", () => {
-    const shard = new LoneShard({ steps });
+    const shard = new SingleShard({ steps });
     run(shard, "SET k old");
     expect(run(shard, "DEL k", "SET k new")).toMatchObject({ replies: [":1"], insync: true });
   });
 
   it("does not treat an overwrite as a first write", () => {
-    const { replies } = run(new LoneShard({ steps }), "SET k 1", "EXPIRE k 9", "TTL k", "SET k 2");
+    const { replies } = run(
+      new SingleShard({ steps }),
+      "SET k 1",
+      "EXPIRE k 9",
+      "TTL k",
+      "SET k 2",
+    );
     expect(replies).toEqual(["+OK", ":1", ":9"]);
   });
 
   it("ends at a write that may wake a blocked client", () => {
-    const shard = new LoneShard({ steps });
+    const shard = new SingleShard({ steps });
     expect(run(shard, "LPUSH k a", "LLEN k").replies).toEqual([":1"]);
     expect(run(shard, "LPUSH k b", "LLEN k").replies).toEqual([":2", ":2"]);
   });
 
   it("has a result small enough to store for retries", () => {
-    const shard = new LoneShard({ steps });
+    const shard = new SingleShard({ steps });
     expect(run(shard, `SET k ${"x".repeat(5000)}`, "GET k").replies).toEqual(["+OK"]);
     const { bytes } = run(shard, "SET k v", ...times(127, () => "LPUSH k wrong"));
     expect(bytes).toBeLessThanOrEqual(limits.stepResultBytesMax);

@@ -13,18 +13,18 @@ import {
   invalidateRequest,
   setRequest,
 } from "../requests.js";
-import { LoneShard } from "../single-shard.js";
+import { SingleShard } from "../single-shard.js";
 
 function shard(eviction: EvictionPolicy, maxItems: number) {
-  return new LoneShard({ config: { config: { eviction, maxItems } } });
+  return new SingleShard({ config: { config: { eviction, maxItems } } });
 }
 
-function put(primary: LoneShard, ...keys: string[]) {
+function put(primary: SingleShard, ...keys: string[]) {
   for (const key of keys) primary.send(setRequest(key, "v"));
 }
 
 /** The keys that were evicted so far, in order. */
-function evicted(primary: LoneShard): string {
+function evicted(primary: SingleShard): string {
   return primary.records
     .flatMap(({ record }) => (record.kind === "evict" ? [String.fromCharCode(...record.key)] : []))
     .join("");
@@ -52,7 +52,7 @@ describe("lru", () => {
   });
 
   it("evicts only as much as the item needs", () => {
-    const primary = new LoneShard({ config: { shareBytes: 400, config: { eviction: "lru" } } });
+    const primary = new SingleShard({ config: { shareBytes: 400, config: { eviction: "lru" } } });
     put(primary, "a", "b", "c", "d", "e");
     expect(primary.stats()).toMatchObject({ items: 5, bytes: 220 });
     primary.send(setRequest("f", "v".repeat(170)));
@@ -65,7 +65,9 @@ describe("lru", () => {
   });
 
   it("evicts incrementally for one large item", () => {
-    const primary = new LoneShard({ config: { shareBytes: 120_000, config: { eviction: "lru" } } });
+    const primary = new SingleShard({
+      config: { shareBytes: 120_000, config: { eviction: "lru" } },
+    });
     primary.recordsPerCheck = 50;
     for (let i = 0; i < 2700; i++) put(primary, `k${i}`);
     const large = setRequest("large", "v".repeat(100_000));
@@ -89,7 +91,9 @@ describe("lru", () => {
   });
 
   it("reuses memory freed for a large write that was never retried", () => {
-    const primary = new LoneShard({ config: { shareBytes: 120_000, config: { eviction: "lru" } } });
+    const primary = new SingleShard({
+      config: { shareBytes: 120_000, config: { eviction: "lru" } },
+    });
     primary.recordsPerCheck = 50;
     for (let i = 0; i < 2700; i++) put(primary, `k${i}`);
     expect(primary.refusal(setRequest("large", "v".repeat(100_000)))).toMatch(/^OVERLOADED/);
@@ -120,7 +124,7 @@ describe("lru", () => {
   });
 
   it("evicts for an increment that grows its item, but never that item", () => {
-    const primary = new LoneShard({ config: { shareBytes: 100 } });
+    const primary = new SingleShard({ config: { shareBytes: 100 } });
     primary.send(setRequest("n", "999999999999999"));
     put(primary, "a");
     expect(primary.stats()?.bytes).toBe(100);
@@ -140,7 +144,7 @@ describe("lru", () => {
   });
 
   it("counts an expired victim once and continues in eviction order", () => {
-    const primary = new LoneShard({ config: { shareBytes: 3 * 44 } });
+    const primary = new SingleShard({ config: { shareBytes: 3 * 44 } });
     primary.send(setRequest("a", "v", { ttl: 10 }));
     put(primary, "b", "c");
     primary.now += 10;
@@ -150,7 +154,7 @@ describe("lru", () => {
   });
 
   it("never evicts the expired item that is being overwritten", () => {
-    const primary = new LoneShard({ config: { shareBytes: 3 * 44 } });
+    const primary = new SingleShard({ config: { shareBytes: 3 * 44 } });
     primary.send(setRequest("a", "v", { ttl: 10 }));
     put(primary, "b", "c");
     primary.now += 10;
@@ -288,12 +292,12 @@ describe("a configuration change", () => {
 });
 
 describe("a replica filled by a catch-up scan", () => {
-  const itemsAt = (store: LoneShard["store"], hashes: readonly number[]) => {
+  const itemsAt = (store: SingleShard["store"], hashes: readonly number[]) => {
     const { items, taken } = store.pick(hashes, 1e9);
     expect(taken).toBe(hashes.length);
     return items;
   };
-  const copyInto = (from: LoneShard, eviction: EvictionPolicy, hottest = 1000) => {
+  const copyInto = (from: SingleShard, eviction: EvictionPolicy, hottest = 1000) => {
     const replica = shard(eviction, 100);
     replica.store.importTables(from.store.exportTables());
     replica.last = from.last;
@@ -371,7 +375,7 @@ describe("a replica filled by a catch-up scan", () => {
 
 describe("a node's counters", () => {
   it("survive the removal of a replica", () => {
-    const primary = new LoneShard({ config: { shareBytes: 3 * 44 } });
+    const primary = new SingleShard({ config: { shareBytes: 3 * 44 } });
     put(primary, "a", "b", "c", "d");
     primary.read("d");
     const retiredStats = () => primary.engine.retiredCounters().flatMap(({ stats }) => stats);
@@ -381,7 +385,7 @@ describe("a node's counters", () => {
   });
 
   it("are dropped with their namespace, whichever shard applies the deletion", () => {
-    const primary = new LoneShard({ config: { shareBytes: 3 * 44 } });
+    const primary = new SingleShard({ config: { shareBytes: 3 * 44 } });
     const other = primary.engine.open(shardId(1));
     other.apply(sequence(1), { kind: "epoch", epoch: epoch(1) }, shardTime(0));
     other.apply(sequence(2), configRecord(), shardTime(0));
@@ -393,7 +397,7 @@ describe("a node's counters", () => {
   });
 
   it("exclude evictions that the primary counts for all replicas", () => {
-    const primary = new LoneShard({ config: { shareBytes: 3 * 44 } });
+    const primary = new SingleShard({ config: { shareBytes: 3 * 44 } });
     primary.store.setPrimary(false);
     put(primary, "a", "b", "c", "d");
     primary.read("d");
@@ -404,7 +408,7 @@ describe("a node's counters", () => {
 it("evicts the chosen victims even if allocation relocates items", () => {
   const bytesMax = 65_536;
   const config = { shareBytes: 0.9 * bytesMax, config: { eviction: "lru" } } as const;
-  const primary = new LoneShard({ memory: { bytesMax, pageBytes: 1024 }, config });
+  const primary = new SingleShard({ memory: { bytesMax, pageBytes: 1024 }, config });
   const random = new Random(4);
   const held = new Set<string>();
   const set = (key: string, size: number) => {

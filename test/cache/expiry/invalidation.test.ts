@@ -8,12 +8,12 @@ import {
   invalidateRequest,
   setRequest,
 } from "../requests.js";
-import { type LoneOptions, LoneShard } from "../single-shard.js";
+import { type LoneOptions, SingleShard } from "../single-shard.js";
 
 const tagged = (key: string, ...tags: string[]) => setRequest(key, "v", { tags });
 
 function shard(options: LoneOptions = {}) {
-  return new LoneShard({ limits: { tagStampsMax: 3 }, ...options });
+  return new SingleShard({ limits: { tagStampsMax: 3 }, ...options });
 }
 
 /** A shard that retains only three tag stamps, as in the first release. */
@@ -21,7 +21,7 @@ function version1Shard() {
   return shard({ clusterVersion: 1 });
 }
 
-function fill(primary: LoneShard, key: string, loadStamp: number, tags: readonly string[] = []) {
+function fill(primary: SingleShard, key: string, loadStamp: number, tags: readonly string[] = []) {
   const evaluation = primary.send(setRequest(key, "late", { loadStamp, tags }));
   return evaluation.kind === "answer" ? evaluation.status : evaluation.kind;
 }
@@ -119,7 +119,7 @@ describe("a late fill", () => {
   });
 
   it("whose load began before a cold start is refused", () => {
-    const cold = new LoneShard({}, 5 * 2 ** 32);
+    const cold = new SingleShard({}, 5 * 2 ** 32);
     expect(fill(cold, "a", firstEpoch + 77)).toBe("CONDITION_NOT_MET");
     expect(fill(cold, "a", cold.last)).toBe("apply");
   });
@@ -236,7 +236,7 @@ describe("a sweep", () => {
   it.each([[["red"]], [[]]])(
     "frees invalidated items despite a repeated invalidation (%j)",
     (tags) => {
-      const primary = new LoneShard();
+      const primary = new SingleShard();
       for (const key of "abc") primary.send(setRequest(key, "v", { tags: ["red"] }));
       primary.send(invalidateRequest(tags));
       const acked = primary.last;
@@ -307,8 +307,8 @@ describe("a sweep", () => {
 
   it("frees memory on a replica that lags behind the primary's sweep", () => {
     const config = { config: {}, shareBytes: 1000 };
-    const primary = new LoneShard({ config });
-    const backup = new LoneShard({ config });
+    const primary = new SingleShard({ config });
+    const backup = new SingleShard({ config });
     const share = () =>
       primary.records.slice(backup.records.length).map(({ record }) => backup.log(record));
     for (let i = 0; i < 10; i++) primary.send(setRequest(`old${i}`, "v".repeat(40)));

@@ -5,12 +5,12 @@ import { fromUtf8, utf8 } from "../../../src/base/bytes.js";
 import { createCacheEngine } from "../../../src/cache/cache-engine.js";
 import { namespaceId, sequence, shardId, shardTime } from "../../../src/model/ids.js";
 import { deleteRequest, emptyResult, invalidateRequest, setRequest } from "../requests.js";
-import { LoneShard } from "../single-shard.js";
+import { SingleShard } from "../single-shard.js";
 
 const namespace = namespaceId(7);
 const graceMs = 500;
 
-class SoftShard extends LoneShard {
+class SoftShard extends SingleShard {
   put(key: string, tags: string[] = [], loadStamp?: number): string {
     const evaluation = this.send(setRequest(key, `${key}!`, { tags, graceMs, loadStamp }));
     return evaluation.kind === "refuse" ? evaluation.code : evaluation.outcome.status;

@@ -4,12 +4,12 @@ import { utf8 } from "../../../src/base/bytes.js";
 import { sequence, shardId, shardTime, slot } from "../../../src/model/ids.js";
 import { limits } from "../../../src/model/limits.js";
 import { firstEpoch, invalidateRequest, setRequest } from "../requests.js";
-import { type LoneOptions, LoneShard } from "../single-shard.js";
+import { type LoneOptions, SingleShard } from "../single-shard.js";
 
 const tagged = (key: string, ...tags: string[]) => setRequest(key, "v", { tags });
 
 /** Retains three tags, unless correctness requires more. */
-class Shard extends LoneShard {
+class Shard extends SingleShard {
   constructor(options: LoneOptions = {}) {
     super({ limits: { tagsRememberedMax: 3 }, ...options });
   }
@@ -58,7 +58,7 @@ describe("after many tags were invalidated", () => {
   });
 
   it("the tag table reduces the memory available to items", () => {
-    const primary = new LoneShard({ memory: { bytesMax: 2 ** 20 } });
+    const primary = new SingleShard({ memory: { bytesMax: 2 ** 20 } });
     const freeBytes = () => {
       primary.engine.allowance(false);
       return 2 ** 20 - primary.engine.bytesHeld();

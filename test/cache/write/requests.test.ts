@@ -10,10 +10,10 @@ import {
   setRequest,
   touchRequest,
 } from "../requests.js";
-import { LoneShard } from "../single-shard.js";
+import { SingleShard } from "../single-shard.js";
 
 function shard(config = {}, shares = {}) {
-  return new LoneShard({ config: { config, ...shares } });
+  return new SingleShard({ config: { config, ...shares } });
 }
 
 describe("a refusal", () => {
@@ -90,7 +90,7 @@ describe("a refusal", () => {
 });
 
 describe("a condition", () => {
-  const attempt = (primary: LoneShard, condition: SetCondition) =>
+  const attempt = (primary: SingleShard, condition: SetCondition) =>
     primary.send(setRequest("k", "new", { condition }));
 
   it("if-absent and if-present looks at live items only", () => {
@@ -138,7 +138,7 @@ describe("a condition", () => {
 });
 
 describe("the write concern", () => {
-  const isInsync = (primary: LoneShard, request: Parameters<LoneShard["send"]>[0]) => {
+  const isInsync = (primary: SingleShard, request: Parameters<SingleShard["send"]>[0]) => {
     const evaluation = primary.send(request);
     return evaluation.kind === "refuse" ? evaluation.code : evaluation.insync;
   };
@@ -243,7 +243,7 @@ describe("a read", () => {
 });
 
 describe("the time to live", () => {
-  const expiryOf = (primary: LoneShard, more: Parameters<typeof setRequest>[2], key = "k") => {
+  const expiryOf = (primary: SingleShard, more: Parameters<typeof setRequest>[2], key = "k") => {
     primary.send(setRequest(key, "v", more));
     return primary.read(key)?.expiresAt;
   };
@@ -305,7 +305,7 @@ describe("the time to live", () => {
 });
 
 describe("an increment", () => {
-  const sumOf = (primary: LoneShard, more: Parameters<typeof incrementRequest>[1]) => {
+  const sumOf = (primary: SingleShard, more: Parameters<typeof incrementRequest>[1]) => {
     const evaluation = primary.send(incrementRequest("k", more));
     return evaluation.kind === "refuse" ? evaluation.code : evaluation.outcome.value;
   };

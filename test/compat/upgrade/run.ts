@@ -10,7 +10,7 @@ import { type Release, releases } from "../releases.js";
 import { writeInvalidItem } from "./invalid-write.js";
 import { MixedCluster } from "./mixed-cluster.js";
 import { buildOf } from "./release-build.js";
-import { namespaces, WatchfulLoad } from "./verifying-load.js";
+import { namespaces, VerifyingLoad } from "./verifying-load.js";
 
 /** A step and whether it succeeded, including for clients. */
 type Step = { readonly name: string; readonly ok: boolean; readonly seconds: number };
@@ -26,7 +26,7 @@ class Report {
   readonly lost: string[] = [];
 
   /** Runs a step. It succeeds if nothing throws and no client is affected. */
-  async step(name: string, loads: readonly WatchfulLoad[], work: () => Promise<unknown>) {
+  async step(name: string, loads: readonly VerifyingLoad[], work: () => Promise<unknown>) {
     const startedAt = performance.now();
     const before = findingsOf(loads);
     let failure: unknown;
@@ -44,20 +44,20 @@ class Report {
   }
 
   /** Adds what clients noticed. */
-  take({ errors, lost }: WatchfulLoad): void {
+  take({ errors, lost }: VerifyingLoad): void {
     this.errors.push(...errors);
     this.lost.push(...lost);
   }
 }
 
-function findingsOf(loads: readonly WatchfulLoad[]): number {
+function findingsOf(loads: readonly VerifyingLoad[]): number {
   return loads.reduce((sum, { errors, lost }) => sum + errors.length + lost.length, 0);
 }
 
 /** The context of a scenario: its step runner, and the cluster's initial build. */
 type Stage = {
   readonly cluster: MixedCluster;
-  readonly loads: readonly WatchfulLoad[];
+  readonly loads: readonly VerifyingLoad[];
   readonly old: string;
   readonly step: (name: string, work: () => Promise<unknown>) => Promise<void>;
 };
@@ -65,7 +65,7 @@ type Stage = {
 /** Starts a cluster of a release, with clients of both versions, and takes it through all steps. */
 async function run(release: Release, report: Report): Promise<void> {
   const name = release.commit.slice(0, 7);
-  const loads: WatchfulLoad[] = [];
+  const loads: VerifyingLoad[] = [];
   const old = buildOf(release.commit);
   // Once the clients of other clusters run, this import would take many times as long.
   const released: typeof sdk = await import(`${old}/dist/src/sdk/index.js`);
@@ -78,8 +78,8 @@ async function run(release: Release, report: Report): Promise<void> {
         const { index } = await cluster.client.admin.createNamespace(namespace, config);
         await cluster.client.admin.waitEffective(namespace, index);
       }
-      loads.push(await WatchfulLoad.start("released-client", released, cluster.endpoints));
-      loads.push(await WatchfulLoad.start("new-client", sdk, cluster.endpoints));
+      loads.push(await VerifyingLoad.start("released-client", released, cluster.endpoints));
+      loads.push(await VerifyingLoad.start("new-client", sdk, cluster.endpoints));
     });
     await goBack({ cluster, loads, old, step });
     await upgrade({ cluster, loads, old, step });

@@ -26,7 +26,7 @@ export const namespaces = {
 } as const;
 
 /** One application. */
-export class WatchfulLoad {
+export class VerifyingLoad {
   /** Errors that the client did not recover from, and reads that contradict an acknowledgement. */
   readonly errors: string[] = [];
   readonly lost: string[] = [];
@@ -48,9 +48,9 @@ export class WatchfulLoad {
   }
 
   /** Connects and begins. */
-  static async start(name: string, sdk: Sdk, endpoints: readonly string[]): Promise<WatchfulLoad> {
+  static async start(name: string, sdk: Sdk, endpoints: readonly string[]): Promise<VerifyingLoad> {
     const near = { maxBytes: "8mb", namespaces: ["catalogue"] };
-    const load = new WatchfulLoad(name, sdk, await sdk.connect({ endpoints, timeoutMs, near }));
+    const load = new VerifyingLoad(name, sdk, await sdk.connect({ endpoints, timeoutMs, near }));
     const all = Array.from({ length: workers }, (_, worker) => load.#work(worker));
     load.#running = Promise.all(all);
     return load;

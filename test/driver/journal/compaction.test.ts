@@ -10,7 +10,7 @@ import { limits } from "../../../src/model/limits.js";
 import type { MutationRequest } from "../../../src/model/shard-store.js";
 import type { JournalFiles } from "../../../src/ports/journal-files.js";
 import { setRequest } from "../../cache/requests.js";
-import { LoneShard } from "../../cache/single-shard.js";
+import { SingleShard } from "../../cache/single-shard.js";
 import { shard } from "../shard/single-primary.js";
 
 const smallWrite = setRequest("small", "v");
@@ -33,7 +33,7 @@ const largeWrite: MutationRequest = {
 
 /** A journaled replica whose first segment has a synced base. Delayed timers never fire. */
 function journaled() {
-  const replica = new LoneShard();
+  const replica = new SingleShard();
   replica.recordsPerCheck = Number.POSITIVE_INFINITY;
   replica.log({ kind: "durable", namespaces: [namespaceId(7)] });
   const turns: (() => void)[] = [];

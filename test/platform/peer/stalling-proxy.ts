@@ -2,7 +2,7 @@
 import { connect, createServer, type Socket } from "node:net";
 
 /** Adds itself to `running`, for the caller to stop. */
-export async function stuckableProxy(
+export async function stallingProxy(
   target: number,
   running: { stop(): void }[],
 ): Promise<{ port: number; stuck: boolean }> {

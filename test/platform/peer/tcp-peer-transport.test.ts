@@ -26,7 +26,7 @@ import {
   stopAll,
   text,
 } from "./peer-nodes.js";
-import { stuckableProxy } from "./stalling-proxy.js";
+import { stallingProxy } from "./stalling-proxy.js";
 
 afterEach(stopAll);
 
@@ -170,7 +170,7 @@ it("lets cross-region calls overtake replication on a slow link", async () => {
 it("detects a half-open connection and converges on a new one", async () => {
   const a = await startNode(n1);
   const b = await startNode(n2);
-  const proxy = await stuckableProxy(b.port, running);
+  const proxy = await stallingProxy(b.port, running);
   a.transport.setAddress(n2, `127.0.0.1:${proxy.port}`);
   b.transport.setAddress(n1, `127.0.0.1:${a.port}`);
   await settled(a, b);
@@ -186,7 +186,7 @@ it("detects a half-open connection and converges on a new one", async () => {
 it("drops the connection immediately when the accepting side redials", async () => {
   const a = await startNode(n1);
   const b = await startNode(n2);
-  const proxy = await stuckableProxy(b.port, running);
+  const proxy = await stallingProxy(b.port, running);
   a.transport.setAddress(n2, `127.0.0.1:${proxy.port}`);
   b.transport.setAddress(n1, `127.0.0.1:${a.port}`);
   await settled(a, b);
@@ -492,7 +492,7 @@ it.each(carriers)(
     const queueBytesMax = 1024 * 1024;
     const a = await startNode(n1, 0, { queueBytesMax });
     const b = await startNode(n2, 0, { carrier });
-    const proxy = await stuckableProxy(b.port, running);
+    const proxy = await stallingProxy(b.port, running);
     a.transport.setAddress(n2, `127.0.0.1:${proxy.port}`);
     await eventually(() => expect(a.transport.isConnected(n2)).toBe(true));
     proxy.stuck = true;
@@ -514,7 +514,7 @@ it.each(carriers)(
 it("closes an unresponsive connection, but not an idle one", async () => {
   const a = await startNode(n1);
   const b = await startNode(n2);
-  const proxy = await stuckableProxy(b.port, running);
+  const proxy = await stallingProxy(b.port, running);
   a.transport.setAddress(n2, `127.0.0.1:${proxy.port}`);
   b.transport.setAddress(n1, `127.0.0.1:${a.port}`);
   await settled(a, b);

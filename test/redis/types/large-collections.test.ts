@@ -6,14 +6,14 @@ import { sequence, shardTime } from "../../../src/model/ids.js";
 import { isPageKey } from "../../../src/model/page-key.js";
 import { createStepProgram } from "../../../src/redis/executor.js";
 import { decodeResult, PreparedCall } from "../../../src/redis/steps.js";
-import { LoneShard } from "../../cache/single-shard.js";
+import { SingleShard } from "../../cache/single-shard.js";
 import { type RedisNode, startRedisNode } from "../redis-node.js";
 import { stillWorld } from "../step-world.js";
 
 const steps = createStepProgram(stillWorld());
 
 /** Runs one command as a shard's primary does; returns the reply as the client gets it. */
-function run(shard: LoneShard, ...args: readonly string[]): string {
+function run(shard: SingleShard, ...args: readonly string[]): string {
   const work = { kind: "commands", commands: [args.map(utf8)] } as const;
   const call = new PreparedCall({ version: 2, watched: [], isKept: false, work }, 3);
   const rest = { isRead: false, writeConcern: undefined, identity: undefined } as const;
@@ -26,14 +26,14 @@ function run(shard: LoneShard, ...args: readonly string[]): string {
     .trim();
 }
 
-const pagesIn = ({ store }: LoneShard) =>
+const pagesIn = ({ store }: SingleShard) =>
   [...store.walkAll(0, Number.POSITIVE_INFINITY).items].filter(({ key }) => isPageKey(key)).length;
 
 const members = Array.from({ length: 500 }, (_, at) => `member:${at}`);
 
 describe("a collection", () => {
   it("from an older release is read as is, and converted to pages on write", () => {
-    const shard = new LoneShard({ steps, clusterVersion: 2 });
+    const shard = new SingleShard({ steps, clusterVersion: 2 });
     run(shard, "HSET", "{k}h", ...members.flatMap((one) => [one, "v"]));
     run(shard, "SADD", "{k}s", ...members);
     run(shard, "RPUSH", "{k}l", ...members);
@@ -56,7 +56,7 @@ describe("a collection", () => {
   });
 
   it("keeps its pages when renamed, and shares none with a COPY", () => {
-    const shard = new LoneShard({ steps });
+    const shard = new SingleShard({ steps });
     run(shard, "SADD", "{k}s", ...members);
     run(shard, "COPY", "{k}s", "{k}copy");
     run(shard, "RENAME", "{k}s", "{k}moved");
@@ -73,8 +73,8 @@ describe("a collection", () => {
   });
 
   it("replicates a change in a small record, and is identical on replicas", () => {
-    const shard = new LoneShard({ steps });
-    const replica = new LoneShard({ steps });
+    const shard = new SingleShard({ steps });
+    const replica = new SingleShard({ steps });
     run(shard, "ZADD", "{k}z", ...members.flatMap((one, at) => [`${at}`, one]));
     for (let round = 0; round < 300; round++) {
       run(shard, "ZINCRBY", "{k}z", `${(round * 31) % 99}`, `member:${(round * 7) % 600}`);

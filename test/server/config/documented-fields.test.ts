@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { stringify } from "yaml";
 import { type ConnectOptions, connect, text } from "../../../src/sdk/index.js";
-import { endOf, launch, programs, type Said } from "../../built-programs.js";
+import { type CapturedProcess, endOf, launch, programs } from "../../built-programs.js";
 import { eventually } from "../../eventually.js";
 import { home } from "../../house/scratch.js";
 import { OwnPostgres, postgresPrograms } from "../../origin/own-postgres.js";
@@ -27,18 +27,18 @@ const argsOf = (flags: Flags): string[] =>
     value === true ? `--${name}` : `--${name}=${value}`,
   );
 
-function start(...args: string[]): Said {
+function start(...args: string[]): CapturedProcess {
   const program = launch(programs.node, args, folder);
   onTestFinished(() => void program.child.kill("SIGKILL"));
   return program;
 }
 
 /** Standard error, without the warning that one of the flags is meant to cause. */
-const errorsOf = (program: Said): string =>
+const errorsOf = (program: CapturedProcess): string =>
   program.errors().replace(/^holdfast: --tls-optional: .*\n/m, "");
 
 /** The output of a program that exits successfully. */
-async function outputOf(program: Said): Promise<string> {
+async function outputOf(program: CapturedProcess): Promise<string> {
   expect({ code: await endOf(program), stderr: errorsOf(program) }).toEqual({
     code: 0,
     stderr: "",
@@ -46,13 +46,13 @@ async function outputOf(program: Said): Promise<string> {
   return program.output();
 }
 
-async function stop(program: Said): Promise<void> {
+async function stop(program: CapturedProcess): Promise<void> {
   program.child.kill("SIGTERM");
   await outputOf(program);
 }
 
 /** Retries a check until it passes or the program exits. */
-async function whileRunning(program: Said, check: () => unknown): Promise<void> {
+async function whileRunning(program: CapturedProcess, check: () => unknown): Promise<void> {
   await eventually(async () => void (program.isOver() || (await check())));
   expect({ isOver: program.isOver(), stderr: errorsOf(program) }).toEqual({
     isOver: false,
@@ -186,7 +186,7 @@ it("holdfast dev links the clusters of several regions", async () => {
 describe("with a local cluster", () => {
   const data = join(folder, "cluster");
   let ports: PortBlock;
-  let cluster: Said;
+  let cluster: CapturedProcess;
   let flags: Flags;
   const credentials = () => ({
     token: readFileSync(join(data, "credentials", "admin.token"), "utf8").trim(),

@@ -4,7 +4,7 @@
 import { plainFootprint } from "../../../src/cache/footprint.js";
 import type { EvictionPolicy } from "../../../src/model/namespace-config.js";
 import { curveScales, presentScale } from "../../../src/model/statistics/miss-curve.js";
-import { LedShards } from "../../cache/primary-shards.js";
+import { PrimaryShards } from "../../cache/primary-shards.js";
 import type { Trace } from "./trace.js";
 
 export type Setting = {
@@ -31,10 +31,10 @@ const keyLength = 8;
 const value = new Uint8Array(16);
 const itemBytes = plainFootprint(keyLength + value.length);
 
-export function replay(trace: Trace, setting: Setting, curves: boolean): LedShards {
+export function replay(trace: Trace, setting: Setting, curves: boolean): PrimaryShards {
   const { policy: eviction, items, shards, rate } = setting;
   const maxBytes = Math.round(items * itemBytes);
-  const node = new LedShards({ config: { eviction, maxBytes }, shards, curves });
+  const node = new PrimaryShards({ config: { eviction, maxBytes }, shards, curves });
   for (const key of trace.requests) {
     node.getOrLoad(String(key).padStart(keyLength, "0"), value);
     node.wait(1000 / rate);

@@ -72,7 +72,10 @@ export class BatchExecutor implements FrameExecutor {
     return this.operation.decode(view, at, limit, item);
   }
 
-  /** Sets `shard`, and returns the first key's slot. undefined = no batch can run the operation. */
+  /**
+   * Sets `shard`, and returns the first key's slot. Returns undefined if no batch can run the
+   * operation.
+   */
   locate(scope: KeyScope): Slot | undefined {
     const { batch, route } = this;
     const { isPlain, isRead, keys } = this.operation;
@@ -99,7 +102,7 @@ export class BatchExecutor implements FrameExecutor {
 
   /**
    * Runs the located operation and writes its reply, which may leave once the batch has ended under
-   * its lease. Returns its record's sequence, or `noSequence`; undefined = declined.
+   * its lease. Returns its record's sequence, or `noSequence`; undefined if it is declined.
    */
   execute(replies: ReplyWriter, client?: Client, peer?: ReceivedCommand): Sequence | undefined {
     const { isPlain, isRead } = this.operation;
@@ -114,7 +117,7 @@ export class BatchExecutor implements FrameExecutor {
     return sequence;
   }
 
-  /** Runs the located read, and returns its reply. undefined = declined. */
+  /** Runs the located read, and returns its reply. Returns undefined if it is declined. */
   read(command: Command, args: Args): Reply | undefined {
     const reply = this.#evaluate(command, args, undefined);
     if (reply === undefined) this.#view.uncount();

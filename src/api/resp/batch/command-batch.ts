@@ -71,8 +71,9 @@ export class CommandBatch {
   }
 
   /**
-   * Takes the next requests, as far as it can. False = nothing was read or written. Replies that
-   * must wait for other nodes or for `earlier` ones are returned as a run, which the caller starts.
+   * Takes the next requests, as far as it can. Returns false if nothing was read or written.
+   * Replies that must wait for other nodes or for `earlier` ones are returned as a run, which the
+   * caller starts.
    */
   serve(
     parser: RequestParser,
@@ -121,7 +122,7 @@ export class CommandBatch {
     return run;
   }
 
-  /** Runs one admitted command on a local primary. undefined = it has had no effect. */
+  /** Runs one admitted command on a local primary. Returns undefined if it has had no effect. */
   serveOne(client: Client, args: Args): Reply | undefined {
     const [executor, writer] = [this.#executor, this.#scratch];
     if (!this.#beginOne(client, args) || executor.locate("slot") === undefined) return undefined;
@@ -133,7 +134,7 @@ export class CommandBatch {
     return executor.operation.isRead ? undefined : errorOf(lapsed());
   }
 
-  /** One admitted command as a run; undefined = it cannot be forwarded in one. */
+  /** One admitted command as a run; undefined if it cannot be forwarded in one. */
   runOf(client: Client, args: Args, slot: Slot): PendingRun | undefined {
     let bytes = 0;
     for (const arg of args) bytes += arg.length;
@@ -200,7 +201,7 @@ export class CommandBatch {
     return false;
   }
 
-  /** Executes the operation or adds it to the run. False = it has had no effect. */
+  /** Executes the operation or adds it to the run. Returns false if it has had no effect. */
   #route(client: Client, at: number): boolean {
     const executor = this.#executor;
     const { isPlain, keys, candidate, isRead, end } = executor.operation;

@@ -21,7 +21,9 @@ export class DeferredWrites {
   #length = 0;
   #isScheduled = false;
 
-  /** False = the caller writes the bytes itself, and all earlier ones have been delivered. */
+  /**
+   * Returns false if the caller writes the bytes itself, and all earlier ones have been delivered.
+   */
   add(target: WriteTarget, bytes: Uint8Array, start: number, length: number): boolean {
     if (length > replyBytesMax) {
       this.flush();

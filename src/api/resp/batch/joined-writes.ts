@@ -40,7 +40,7 @@ class Lane {
   lastHash = -1;
   lastClient = 0;
   members: Member[] = [];
-  /** The only key of the group's commands; undefined = they have several. */
+  /** The only key of the group's commands; undefined if they have several. */
   key: Uint8Array | undefined = undefined;
   count = 0;
   bytes = 0;
@@ -63,7 +63,7 @@ export class JoinedWrites {
   /**
    * Starts the pending group unless a command may be added to it. Connections share only writes to
    * one key: a slow command or a delete makes the whole step wait, and so it would anyway.
-   * @param key undefined = the command has several
+   * @param key undefined if the command has several
    */
   prepare(client: Client, slot: Slot, key: Uint8Array | undefined): void {
     const lane = this.#laneOf(slot);

@@ -86,8 +86,8 @@ export class Operation {
   }
 
   /**
-   * False = no complete operation starts there.
-   * @param item undefined = keys cannot be used in place
+   * Returns false if no complete operation starts there.
+   * @param item undefined if keys cannot be used in place
    */
   decode(view: DataView, at: number, limit: number, item: PlainItem | undefined): boolean {
     const plain = this.#plain;
@@ -102,7 +102,7 @@ export class Operation {
     return true;
   }
 
-  /** Takes a command that is already decoded. False = it cannot run in a batch. */
+  /** Takes a command that is already decoded. Returns false if it cannot run in a batch. */
   assign(candidate: Candidate, args: Args): boolean {
     const { command, form, spread } = candidate;
     if (form === "none" || malformed(command, args) !== undefined) return false;

@@ -147,7 +147,7 @@ export class PendingRun implements Run {
     return take();
   }
 
-  /** The reply of a run of one command; undefined = that has to be repeated. */
+  /** The reply of a run of one command; undefined if that has to be repeated. */
   finishOne(): Reply | undefined {
     if (!this.#record(0, 1)) return timeoutOf(this.commands);
     this.#write(0, 1);
