@@ -1,14 +1,17 @@
 // A process exits as soon as it has closed its client, whatever is still pending.
+
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { connect } from "node:net";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { expect, it, vi } from "vitest";
+import { ShardLoads } from "../../src/driver/shard/shard-loads.js";
 import { connect as connectClient, text } from "../../src/sdk/index.js";
 import { build } from "../built-programs.js";
 import { eventually } from "../eventually.js";
 import { home } from "../house/scratch.js";
+import { startRedisNode } from "../redis/redis-node.js";
 import { FakeCluster } from "./fake-cluster.js";
 
 const sdk = JSON.stringify(join(home, "dist/src/sdk/index.js"));
@@ -110,6 +113,18 @@ it("waits for unawaited writes", async () => {
   await client.close();
   expect([...cluster.items.keys()]).toEqual(["default/kept"]);
   await expect(items.get("kept")).rejects.toMatchObject({ code: "SHUTTING_DOWN" });
+});
+
+it("returns the lease of a failed load before it closes", async () => {
+  await using node = await startRedisNode();
+  const client = await connectClient({ endpoints: [node.endpoint], timeoutMs: 60_000 });
+  const items = client.namespace("default", { codec: text });
+  await items.set("ready", "yes");
+  using returned = vi.spyOn(ShardLoads.prototype, "onLoadDone");
+  const loading = items.getOrLoad("a", () => Promise.reject(new Error("origin down")));
+  await expect(loading).rejects.toThrow("origin down");
+  await client.close();
+  expect(returned).toHaveBeenCalled();
 });
 
 it("shares one client among modules that are loaded again, until all have closed it", async () => {

@@ -78,7 +78,7 @@ export type LoadHost<Value> = {
   readonly parts: RunParts & {
     readonly identities: IdentitySource;
     readonly fallback: Fallback;
-    readonly underWay?: InFlightWrites;
+    readonly inFlight?: InFlightWrites;
   };
   /** The near cache's value for a key. */
   readonly cached: (key: Key) => { readonly value: unknown } | undefined;
@@ -382,6 +382,6 @@ export class LoadCalls<Value> {
     const request = new Promise<Result>((resolve, reject) => {
       new OperationRun(parts, operation, options, resolve, reject).begin();
     });
-    return parts.underWay?.add(request) ?? request;
+    return parts.inFlight?.add(request) ?? request;
   }
 }
