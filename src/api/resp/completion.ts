@@ -100,7 +100,8 @@ export class Completion {
       command.name.startsWith("wait") || ("waitMs" in command && command.waitMs !== undefined);
     const ms = mayBlock ? 0 : performance.now() - startedAt;
     // A rejected step of a transaction gives the same error to all its commands.
-    const first = command.name === "exec" && Array.isArray(reply) ? reply.find(isError) : reply;
+    const errors = command.name === "exec" && Array.isArray(reply) && reply.filter(isError);
+    const first = errors ? (errors.find((one) => "code" in one) ?? errors[0]) : reply;
     const error: (ErrorReply & { code?: ErrorCode }) | undefined =
       first !== undefined && isError(first) ? first : undefined;
     const { stats } = this.#parts;

@@ -6,14 +6,15 @@
 // to it is lost, one rename of it succeeds, and a failure never loses both keys.
 
 import { bytesEqual, emptyBytes } from "../../base/bytes.js";
-import { errorTable } from "../../model/cache-error.js";
+import { CacheError } from "../../model/cache-error.js";
 import type { ItemCommand } from "../../redis/commands/command.js";
 import { copyReplaces } from "../../redis/commands/keys.js";
 import type { StepCall, Watched } from "../../redis/steps.js";
 import { type Args, bytesOf, CommandError, crossSlot, textOf } from "../../redis/types/args.js";
-import { encodedBytes, errorReply, ok, type Reply } from "../../resp/reply.js";
+import { encodedBytes, ok, type Reply } from "../../resp/reply.js";
 import { type ParsedReply, parseReply, ServerError } from "../../resp/reply-parser.js";
 import type { Client } from "./client.js";
+import { errorOf } from "./data.js";
 import type { Facts } from "./namespace-facts.js";
 
 const movesSince = 5;
@@ -25,7 +26,7 @@ export function mayMove(client: Client, { name }: ItemCommand, facts: Facts): bo
   return moves.has(name) && facts.clusterVersion >= movesSince;
 }
 
-/** @throws {CommandError} when it fails without effect */
+/** @throws {CommandError | CacheError} when it fails without effect */
 export async function moveAcrossSlots(
   client: Client,
   { name }: ItemCommand,
@@ -39,9 +40,10 @@ export async function moveAcrossSlots(
     }
     throw new CommandError("TRYAGAIN the keys are in different slots, and kept changing");
   } catch (error) {
-    if (!(move.written && error instanceof CommandError)) throw error;
+    const isReply = error instanceof CommandError || error instanceof CacheError;
+    if (!move.written || !isReply) throw error;
     const text = "the destination was written, but the rename did not complete";
-    return errorReply(`${errorTable.INDETERMINATE.redisPrefix} ${text}: ${error.message}`);
+    return errorOf(new CacheError("INDETERMINATE", `${text}: ${error.message}`));
   }
 }
 
@@ -118,7 +120,10 @@ class Move {
   ): Promise<ParsedReply[] | undefined> {
     const how = { work, watched, isRead: work.kind !== "move-end" };
     const response = await this.#client.services.data.step(this.#client, key, how);
-    if ("kind" in response) throw new CommandError(response.text);
+    if ("kind" in response) {
+      const { code, text } = response;
+      throw code === undefined ? new CommandError(text) : new CacheError(code, text);
+    }
     if (response.isAborted) return undefined;
     const replies = response.replies.map((reply) => parseReply(encodedBytes(reply)));
     for (const reply of replies)

@@ -51,8 +51,8 @@ export function runNative(
   return andThen(data.ask(request, { readYourWrites }), (response) => {
     const reply = plainReply(response);
     if (reply === undefined) return data.run(client, command, args);
-    // A SET whose condition fails replies with null.
-    if (!isWrite || reply === null || !("fence" in response)) return reply;
+    // After a SET whose condition fails, WAIT covers the value that it found.
+    if (!isWrite || !("fence" in response)) return reply;
     const slot = facts.slotOf(key);
     const sent = { client, namespace, tracker, slot, isRead: false, written: [key] };
     return completion.apply(sent, response.fence, changeOnly) ?? reply;

@@ -9,6 +9,7 @@ import { Data } from "../../../src/api/resp/data.js";
 import { utf8 } from "../../../src/base/bytes.js";
 import { Random } from "../../../src/base/random.js";
 import { ShardResponses } from "../../../src/driver/shard/shard-responses.js";
+import { CacheError } from "../../../src/model/cache-error.js";
 import { slotOf } from "../../../src/model/slot.js";
 import { allItemCommands, itemCommand } from "../../../src/redis/commands/item-commands.js";
 import { type CacheClient, connect } from "../../../src/sdk/index.js";
@@ -223,6 +224,15 @@ it.each([
     }
   },
 );
+
+it("meters a rejected rename across slots as a failure", async () => {
+  using client = open(nodes[0] as RedisNode);
+  vi.spyOn(Data.prototype, "ask").mockReturnValueOnce(new CacheError("NO_PRIMARY", "no primary"));
+  const labels = await metered(async () => {
+    expect(await client.call("RENAME", "from", "to")).toBe("-CLUSTERDOWN no primary");
+  });
+  expect(labels).toEqual(["step NO_PRIMARY"]);
+});
 
 it("logs slow commands without taking them out of their batch", async () => {
   vi.spyOn(CommandStats.prototype, "isSlow").mockReturnValue(true);
