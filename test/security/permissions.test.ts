@@ -135,7 +135,7 @@ describe.each(["proxy", "cluster"] as const)("over the %s port", (port) => {
   }
 
   it.each(allUsers)("serves %s exactly the commands of its role", async (who) => {
-    using client = await connectAs(who);
+    let client = await connectAs(who);
     const wrong: string[] = [];
     // QUIT comes last.
     for (const one of cases.toSorted((a, b) => +(a.name === "quit") - +(b.name === "quit"))) {
@@ -145,6 +145,11 @@ describe.each(["proxy", "cluster"] as const)("over the %s port", (port) => {
       if (isDenial(reply) === expected(who, one) && one.name !== "hello")
         wrong.push(`${one.name}: ${reply}`);
       await reset(client, who, one);
+      // A scan closes a cluster client's connection if the leader has moved a primary meanwhile.
+      if (port === "cluster" && (await client.call("ECHO", "open")) === "-CLOSED") {
+        expect(["scan", "keys", "quit"]).toContain(one.name);
+        if (one.name !== "quit") client = await connectAs(who);
+      }
     }
     expect(wrong).toEqual([]);
   });
