@@ -7,6 +7,7 @@ import type { CallOutcome } from "../../driver/peer-calls.js";
 import type { Respond } from "../../driver/shard/shard-call.js";
 import { skipTags, type TagProbe } from "../../driver/shard/tag-skipping.js";
 import { type NodeId, type ShardId, slot } from "../../model/ids.js";
+import { limits } from "../../model/limits.js";
 import type { Shard, SlotRange } from "../../model/shard-map.js";
 import { hashedTag, tagHomeOf, tagSkipsSince } from "../../model/tag-skips.js";
 import type { CacheService } from "../cache-service.js";
@@ -163,14 +164,18 @@ export class FanOut {
     const isDelivered = (shard: ShardId, achieved: number): boolean =>
       !concernsOthers && this.#observer.isDelivered(shard, achieved, now);
     const log = (slots: SlotRange, epoch: number, tags: readonly string[], at: number): void => {
-      const route = (isRepeated: boolean): void => {
-        const options = { deadline, mayForward, epoch: mayForward ? anyEpoch : epoch, isRepeated };
+      const route = (retry?: Pick<ExecuteOptions, "isRepeated" | "ownerWaitMs">): void => {
+        const options = { deadline, mayForward, epoch: mayForward ? anyEpoch : epoch, ...retry };
         this.#route(request, slots, options, (part) => heard(part, slots, at));
       };
       const respond: Respond = (executed) => {
         if (!executed.ok) {
-          // The shard may be in the middle of a role change.
-          node.timers.soon(() => route(executed.error.outcome === "indeterminate"));
+          // An attempt that failed late must not restart the wait for an owner.
+          const ownerWaitMs = limits.ownerWaitMs - (node.clock.now() - now);
+          const isRepeated = executed.error.outcome === "indeterminate";
+          if (ownerWaitMs <= 0) heard(partOf(node.map(), slots, executed), slots, at);
+          // Not at once, since the shard may be in the middle of a role change.
+          else node.timers.soon(() => route({ isRepeated, ownerWaitMs }));
           return;
         }
         const part = partOf(map, slots, executed);
@@ -183,7 +188,7 @@ export class FanOut {
       };
       const shard = map.shards[map.slotTable[slots.lo] ?? -1];
       const driver = mayStart && shard?.epoch === epoch ? node.shard(shard.id) : undefined;
-      if (!driver?.execute({ slots, ...request, tags }, { now, deadline, respond })) route(false);
+      if (!driver?.execute({ slots, ...request, tags }, { now, deadline, respond })) route();
     };
     const probe = mayStart && maySkip ? this.#probeOf(request, isBarrier, now) : undefined;
     parts.forEach(({ epoch, slots }, at) => {
