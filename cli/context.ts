@@ -52,7 +52,7 @@ export class Context implements AsyncDisposable {
   /** Colours for stdout. */
   readonly colours: Colours;
   #client: CacheClient | undefined;
-  /** The steps that the command is waiting for, the innermost last. */
+  /** The active progress indicators, innermost last. */
   readonly #waits = new Set<ProgressBar>();
   /** Interrupts the running command, so that it exits cleanly. */
   #stop: (() => void) | undefined;
@@ -205,7 +205,7 @@ export class Context implements AsyncDisposable {
     return await work;
   }
 
-  /** Whether the user has asked the command to end early. */
+  /** Whether a signal has interrupted the command. */
   get isInterrupted(): boolean {
     return this.#endedBy !== undefined;
   }
@@ -227,7 +227,7 @@ export class Context implements AsyncDisposable {
 
   /**
    * Runs the command until it completes or is interrupted.
-   * @throws {InterruptedError} saying what continues without the command
+   * @throws {InterruptedError} describing the work that continues in the background
    */
   async untilInterrupted(verb: Promise<ExitCode>): Promise<ExitCode> {
     let release = (): void => {};

@@ -21,7 +21,7 @@ export const exitCodes = {
 
 export type ExitCode = (typeof exitCodes)[keyof typeof exitCodes];
 
-/** The command line is wrong, and nothing was attempted. */
+/** The command line is invalid, and nothing was attempted. */
 export class UsageError extends Error {
   override readonly name = "UsageError";
 }
@@ -30,7 +30,7 @@ export class NotFoundError extends Error {
   override readonly name = "NotFoundError";
 }
 
-/** The user interrupted a waiting command. The message says what continues without it. */
+/** The user interrupted a waiting command. The message describes any work that continues. */
 export class InterruptedError extends Error {
   override readonly name = "InterruptedError";
   readonly signal: TerminationSignal;

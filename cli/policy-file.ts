@@ -1,5 +1,5 @@
 // Reads and writes policies (declarative settings, namespaces and roles) as YAML. The reader walks
-// the syntax tree, so that every problem has a line number, also behind an alias or a merge key.
+// the syntax tree, so that every problem has a line number, even behind an alias or a merge key.
 
 import {
   Document,

@@ -217,7 +217,7 @@ const equivalents: Readonly<Record<string, string>> = {
 };
 
 /**
- * @param args the arguments, in which an unknown subcommand may follow a known one, as in `node ls`
+ * Suggests the equivalent of another tool's command, unless it is a subcommand, as in `node ls`.
  */
 function hintFor(error: unknown, args: readonly string[], verbNames: readonly string[]): unknown {
   const isVerb = error instanceof CommanderError && error.code === "commander.unknownCommand";

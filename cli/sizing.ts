@@ -26,7 +26,7 @@ export type Workload = {
 /** The nodes of one region. All are identical, and use one core each. */
 export type RegionSize = {
   readonly role: "home" | "other";
-  /** The number of replicas per shard there, including read replicas. */
+  /** The number of replicas per shard in the region, including read replicas. */
   readonly copies: number;
   readonly nodes: number;
   /** The constraint that determines the node count. */

@@ -64,7 +64,7 @@ export function collect(text: string, before: readonly string[] | undefined): re
   return [...(before ?? []), text];
 }
 
-/** Parses a shard's number. @throws {UsageError} when it is not one */
+/** Parses a shard ID. @throws {UsageError} if it is invalid */
 export function shardArgument(text: string | undefined): number {
   if (text !== undefined && /^\d{1,5}$/.test(text) && Number(text) < limits.shardsMax) {
     return Number(text);
@@ -72,7 +72,7 @@ export function shardArgument(text: string | undefined): number {
   throw new UsageError(`invalid shard ID "${text ?? ""}": expected 0 to ${limits.shardsMax - 1}`);
 }
 
-/** Parses an operation's number. @throws {UsageError} when it is not one */
+/** Parses an operation ID. @throws {UsageError} if it is invalid */
 export function operationArgument(text: string): number {
   if (/^[1-9]\d{0,14}$/.test(text)) return Number(text);
   throw new UsageError(`invalid operation ID "${text}": expected a positive integer`);

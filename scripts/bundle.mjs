@@ -1,6 +1,6 @@
-// Makes dist/client/: the client library with all packages that it needs. Node.js always loads the
-// same file, client.cjs, so that `import` and `require` give the same classes. Bundlers get modules
-// (.js). What it offers follows from the exports of package.json.
+// Builds dist/client/: the client library, bundled with its dependencies. Node.js always loads
+// client.cjs, so that `import` and `require` return the same classes. Bundlers get ES modules
+// (.js). The entry points are derived from the exports of package.json.
 import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
@@ -14,8 +14,8 @@ const target = join(root, "dist/client");
 const manifest = JSON.parse(readFileSync(join(root, "package.json"), "utf8"));
 
 /**
- * Name of each module, the compiled file that it comes from, and that file's types. One without a
- * form for bundlers stands alone: it runs where there is no Node.js, and is the same for all.
+ * Lists each entry point's name, compiled file and declarations. One without a `module` condition
+ * is standalone: it runs outside Node.js, and all runtimes use the same code.
  */
 function modules() {
   const paths = Object.values(manifest.exports).filter(({ require }) => require !== undefined);
@@ -28,9 +28,8 @@ function modules() {
 }
 
 /**
- * The adapter for Kysely watches the copy of Kysely that the application has, and `import` and
- * `require` give different ones. So client.cjs has none, and each of the two small files names its
- * own.
+ * The Kysely adapter instruments the application's Kysely, and `import` and `require` load
+ * different instances of it. So client.cjs omits Kysely, and each entry stub loads its own.
  */
 const withoutKysely = {
   name: "without-kysely",
@@ -58,13 +57,13 @@ const common = {
   legalComments: "none",
   external: Object.keys(manifest.peerDependencies ?? {}),
   plugins: [withoutUnused],
-  // Webpack has such a function, and `long` would hand itself to it and be lost.
+  // Webpack provides an AMD `define`, with which `long` would register instead of exporting.
   define: { define: "undefined" },
   metafile: true,
   logLevel: "warning",
 };
 
-/** The whole client in one file. Returns the files that it was made of. */
+/** Bundles the client into one CommonJS file. Returns the input files. */
 async function bundleCode(entries) {
   const lines = entries.map(
     ({ name, code }) => `export * as ${name} from ${JSON.stringify(code)};`,
@@ -79,7 +78,7 @@ async function bundleCode(entries) {
   return Object.keys(metafile.inputs);
 }
 
-/** The same as modules, for bundlers. */
+/** Bundles the client as ES modules, for bundlers. */
 async function bundleModules(entries) {
   const { outputFiles } = await build({
     ...common,
@@ -92,7 +91,7 @@ async function bundleModules(entries) {
   for (const { path, text } of outputFiles) writeFileSync(path, importing(text));
 }
 
-/** A module that needs none of the others, and nothing of Node.js. */
+/** Bundles a standalone entry point, which depends on neither the others nor Node.js. */
 async function bundleAlone({ name, code }) {
   const small = { platform: "neutral", target: "es2022", minify: true, bundle: true };
   const plain = { ...small, entryPoints: [code], legalComments: "none", logLevel: "warning" };
@@ -100,7 +99,7 @@ async function bundleAlone({ name, code }) {
   await build({ ...plain, format: "cjs", outfile: join(target, `${name}.cjs`) });
 }
 
-/** Packages inside `require` modules of Node.js, which no module can once it is bundled again. */
+/** Rewrites each `require` of a Node.js built-in as an import, so that it survives rebundling. */
 function importing(text) {
   const names = new Map();
   const code = text.replace(/\b__require\("([a-z0-9:/_]+)"\)/g, (_, module) => {
@@ -113,8 +112,8 @@ function importing(text) {
 }
 
 /**
- * Two small files for each module. Their names are written out, since Node looks for them in the
- * text.
+ * Writes the CommonJS and ESM stubs of an entry point. Exports are listed explicitly, since Node.js
+ * detects them by static analysis.
  */
 async function writeModule({ name, code }) {
   const names = Object.keys(await import(pathToFileURL(code).href)).sort();
@@ -126,7 +125,7 @@ async function writeModule({ name, code }) {
   writeFileSync(join(target, "node", `${name}.js`), exported + esm);
 }
 
-/** The types of all modules, without anything that is not public, for both module systems. */
+/** Bundles the public type declarations of all entry points, for both module systems. */
 async function bundleTypes(entries) {
   const bundle = await rollup({
     input: Object.fromEntries(entries.map(({ name, types }) => [name, types])),

@@ -1,6 +1,6 @@
-// Runs all steps of continuous integration in order. Each prints one line, a failed step also its
-// output; then the exit code is not 0. `--only lint,types` runs some steps, `--skip tests` leaves
-// some out, `--list` names them.
+// Runs the CI checks in order. Each prints one line; a failed check also prints its output and
+// makes the exit code non-zero. `--only lint,types` selects checks, `--skip tests` excludes them,
+// and `--list` lists them.
 import { spawnSync } from "node:child_process";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
@@ -31,7 +31,7 @@ function tsc(project) {
   return ["node", "node_modules/typescript-native/bin/tsc", ...options, "-p", project];
 }
 
-/** Name, what it finds, and the command; run with the binaries of node_modules. */
+/** Each step's name, description and command. Commands run with node_modules/.bin on the PATH. */
 const steps = [
   [
     "lint",
@@ -77,7 +77,7 @@ function chosen() {
   return steps.filter(([name]) => (only?.includes(name) ?? true) && !skip.includes(name));
 }
 
-/** Runs one step. The tests' output is shown at once, because they take longest. */
+/** Runs one step. Test output is streamed, because the tests take longest. */
 function run([name, what, [command, ...args], applies = () => true]) {
   if (!applies()) {
     console.log(`- ${name.padEnd(8)} nothing to check yet`);

@@ -1,6 +1,6 @@
-// Checks the layer rules of .dependency-cruiser.mjs, and that dependency-cruiser really read every
-// source file: with a TypeScript it does not know it reads almost nothing and reports success.
-// --root DIR checks another tree of the same shape.
+// Checks the layer rules of .dependency-cruiser.mjs. Also verifies that dependency-cruiser read
+// every source file: with an unsupported TypeScript version it skips most and reports success.
+// --root DIR checks another tree with the same layout.
 import { spawnSync } from "node:child_process";
 import { existsSync, readdirSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";

@@ -1,5 +1,5 @@
-// `npm run pack:client`: makes holdfast-client-VERSION.tgz, the client library without the server.
-// It takes the flags of `npm pack`, such as `--pack-destination DIR`.
+// `npm run pack:client`: builds holdfast-client-VERSION.tgz, the client library without the server.
+// It accepts the flags of `npm pack`, such as `--pack-destination DIR`.
 import { spawnSync } from "node:child_process";
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -25,7 +25,7 @@ await cache.close();
 The package \`holdfast\` has the same client, the server, and the command line.
 `;
 
-/** The exports of the whole package that the bundle has, with paths inside this one. */
+/** The bundled exports of the main package, with paths relative to the client package. */
 function exportsOf() {
   const paths = Object.entries(manifest.exports).filter(([, { require }]) => require !== undefined);
   return Object.fromEntries(
@@ -51,7 +51,7 @@ function exportsOf() {
   );
 }
 
-/** The types of each path, for compilers that do not read `exports` either. */
+/** The types of each path, for compilers that do not read `exports`. */
 function typesByPath() {
   const { "*": paths } = manifest.typesVersions;
   const here = (file) => file.replace("./dist/client/", "./");

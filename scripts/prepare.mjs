@@ -23,7 +23,7 @@ const root = resolve(dirname(fileURLToPath(import.meta.url)), "..");
 const dist = join(root, "dist");
 const own = `${process.pid}-${randomBytes(4).toString("hex")}`;
 
-/** Our own output directory, or one that a racing or killed run left behind. */
+/** Matches the temporary directories of this run, and of concurrent or killed runs. */
 const leftOver = /^dist\.(?:tmp|old)-(\d+)-[0-9a-f]+$/;
 
 function filesBelow(directory) {
@@ -34,7 +34,7 @@ function filesBelow(directory) {
     .sort();
 }
 
-/** The native compiler: its program and its version, or undefined when it is not installed. */
+/** Returns the native compiler's path and version, or undefined if it is not installed. */
 function findCompiler() {
   try {
     const file = createRequire(join(root, "package.json")).resolve(
@@ -47,7 +47,7 @@ function findCompiler() {
   }
 }
 
-/** A hash over the name and content of every file that can change what dist/ holds. */
+/** Hashes the name and content of every build input. */
 function hashInputs(compilerVersion) {
   const hash = createHash("sha256").update(`typescript ${compilerVersion}\n`);
   const single = ["package.json", "tsconfig.json", "tsconfig.build.json"];
@@ -79,7 +79,7 @@ function isRunning(pid) {
   }
 }
 
-/** Removes what runs that were killed left behind; a live run's directory stays. */
+/** Removes the temporary directories of runs whose process has exited. */
 function removeLeftOvers() {
   for (const name of readdirSync(root)) {
     const pid = leftOver.exec(name)?.[1];
@@ -89,8 +89,8 @@ function removeLeftOvers() {
 }
 
 /**
- * Compiles into `target`. A syntax error stops the build. Types are left to `npm run check`:
- * checking them takes three times as long, and a half-written tree must still install.
+ * Compiles into `target`. A syntax error stops the build. Type checking is left to `npm run check`:
+ * it takes three times as long, and a work in progress must still install.
  */
 function compile(compiler, target) {
   const config = join(root, "tsconfig.build.json");
@@ -104,7 +104,7 @@ function compile(compiler, target) {
   if (run.status === 0) return;
   const lines = `${run.stdout}${run.stderr}`.trim().split("\n").filter(Boolean);
   const errors = lines.filter((line) => /error TS\d+:/.test(line));
-  // It is no error if there is nothing to compile: a tree may hold assets only.
+  // Having no inputs is not an error: a tree may contain only assets.
   if (errors.length === 1 && errors[0].includes("error TS18003:")) return;
   const syntactic = errors.filter((line) => /error TS1\d{3}:/.test(line));
   if (syntactic.length > 0) throw new Error(`syntax errors\n${syntactic.join("\n")}`);
@@ -113,7 +113,7 @@ function compile(compiler, target) {
   console.error(`prepare: ${errors.length} declarations may be wrong; see npm run check`);
 }
 
-/** The console's page: what browsers load, in three files, with the licence of what is inside. */
+/** Bundles the web console into three static files, and adds Preact's licence. */
 function bundlePage(target) {
   const source = join(root, "src/console");
   if (!existsSync(source)) return;
@@ -137,8 +137,8 @@ function bundlePage(target) {
 const isPackage = (id) => !id.startsWith(".") && !isAbsolute(id);
 
 /**
- * Joins the modules of a node into its `program.js`. V8 takes a constant of the same file for
- * constant, but loads and checks an import at every use. esbuild would make variables of them all.
+ * Bundles the server into `program.js`. V8 folds a `const` of the same module, but loads and checks
+ * an import at every use. esbuild is unsuitable because it turns each into a `var`.
  */
 async function bundleNode(target) {
   const program = join(target, "src/server/program.js");
@@ -195,7 +195,7 @@ function makeExecutable(target) {
   }
 }
 
-/** Renames `built` to dist/. Another run may do the same now: the later one finds dist/ fresh. */
+/** Renames `built` to dist/. A run that loses a race finds dist/ already up to date. */
 function publish(built, stamp) {
   const old = join(root, `dist.old-${own}`);
   for (let attempt = 0; attempt < 100; attempt++) {
@@ -242,7 +242,7 @@ async function main() {
     publish(built, stamp);
   } finally {
     rmSync(built, { recursive: true, force: true });
-    // The compiler of a killed run may have gone on writing until now.
+    // The compiler of a killed run may have written more files in the meantime.
     removeLeftOvers();
   }
 }

@@ -1,5 +1,5 @@
-// Generates src/gen from proto/: message classes by protobufjs-cli, and the service tables for
-// grpc-js, which protobufjs does not make. With --check it writes nothing and fails if the
+// Generates src/gen from proto/: message classes with protobufjs-cli, and the service tables for
+// grpc-js, which protobufjs does not generate. With --check it writes nothing and fails if the
 // committed files are out of date; --root DIR works on another tree.
 import { execFileSync } from "node:child_process";
 import {
@@ -36,10 +36,9 @@ function protoFiles() {
 }
 
 /**
- * The declarations as they are at run time: 64-bit fields are numbers, so Long is not needed; an
- * absent field may also be spelled `undefined`, which exactOptionalPropertyTypes would refuse; and
- * a message inside a decoded message is a message with its defaults, not a bag of optional
- * properties.
+ * Makes the declarations match runtime behaviour: 64-bit fields are numbers, so Long is not needed;
+ * optional fields accept `undefined` despite exactOptionalPropertyTypes; and a nested decoded
+ * message is an instance with defaults, not an object of optional properties.
  */
 function repairDeclarations(text) {
   let inClass = false;
@@ -73,7 +72,7 @@ function generateMessages(files) {
     );
   try {
     run(["--dts"]);
-    // Comments belong into the declarations; in the code, which every client loads, they are ballast.
+    // Keep comments in the declarations only. They would bloat the code, which every client loads.
     run(["--no-comments"]);
     return {
       "messages.js": notice + readFileSync(out, "utf8"),
@@ -144,7 +143,7 @@ export interface MethodDefinition<
 }
 `;
 
-/** The tables of all services: path, streaming and how to (de)serialise. */
+/** Generates the service definitions: each method's path, streaming flags and serializers. */
 function generateServices(files) {
   const all = new protobuf.Root();
   all.resolvePath = (_origin, target) => join(protoRoot, target);

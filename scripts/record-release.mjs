@@ -1,5 +1,5 @@
-// Records the messages, stored data and interfaces of a release, for the tests that later code must
-// pass. Add its commit to test/compat/releases.json first; then `node scripts/record-release.mjs
+// Records the messages, stored data and interfaces of a release, as fixtures for the compatibility
+// tests. Add its commit to test/compat/releases.json first; then `node scripts/record-release.mjs
 // COMMIT` fills test/compat/COMMIT. It runs the release's own code in a temporary checkout.
 import { spawnSync } from "node:child_process";
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from "node:fs";

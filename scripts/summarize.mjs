@@ -1,12 +1,12 @@
-// Evaluates vitest's JSON results. `--failed FILE` prints the test files that may run a second time,
-// one per line. `STEPS NAME…` lists the failed steps in the file STEPS and all failed tests, prints
-// "N passed, N failed" for the named runs, and exits with 1 if anything failed. A test that was
-// skipped, and ran nowhere else, counts as failed unless it is listed below. After
-// `--partial`, the results are those of only some jobs, so skips do not count.
+// Evaluates vitest's JSON results. `--failed FILE` prints the test files that may be retried, one
+// per line. `STEPS NAME…` lists the failed steps in the file STEPS and all failed tests, prints "N
+// passed, N failed" for the named runs, and exits with 1 if anything failed. A test that was
+// skipped, and ran nowhere else, counts as failed unless it is listed below. After `--partial`, the
+// results are those of only some jobs, so skips do not count.
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { basename, dirname, join, relative } from "node:path";
 
-/** With more than this, something is broken, and a second run only takes time. */
+/** More failed files than this indicate a real fault, so none is retried. */
 const maxFilesAgain = 8;
 
 /** The tests that may be skipped, as "file > name". */
@@ -35,19 +35,21 @@ function failuresOf(file) {
 
 const passesOf = (file) => file.assertionResults.filter(({ status }) => status === "passed").length;
 
-/** Failures that a busy machine causes: a taken port, a slow start, a request that timed out. */
+/** Failures caused by a busy machine: a port in use, a slow start, or a request timeout. */
 const environmental = /EADDRINUSE|address already in use|did not start|^CacheError\b/i;
-/** Failures that may concern data. One that does not happen every time is worse, not better. */
+/**
+ * Possible correctness failures. They are never retried, since that would hide intermittent bugs.
+ */
 const finding = /AssertionError|Violation|\b(?:lost|stale)\b/;
 
-/** A test fails with its own messages, and a file that fails in a hook or on import with one. */
+/** The failure messages of a file's tests, plus that of a failed hook or import. */
 function messagesOf(file) {
   const messages = file.assertionResults.flatMap(({ failureMessages }) => failureMessages ?? []);
   return file.message ? [...messages, file.message] : messages;
 }
 
 function mayRunAgain(file) {
-  // Stack frames hold file names, which say nothing about the failure.
+  // Strip stack frames, whose file names could match the patterns.
   const messages = messagesOf(file).map((message) => message.replace(/\n\s+at .*/g, ""));
   return (
     messages.length > 0 &&
@@ -55,7 +57,9 @@ function mayRunAgain(file) {
   );
 }
 
-/** The files of NAME.json, corrected by those of NAME-again.json; undefined without results. */
+/**
+ * The files of NAME.json, overridden by the retries in NAME-again.json; undefined without results.
+ */
 function filesOfRun(name) {
   const again = readFiles(`${name}-again.json`) ?? [];
   for (const file of again.filter((file) => failuresOf(file).length === 0)) {
@@ -94,7 +98,7 @@ if (process.argv[2] === "--failed") {
   const [stepsFile, ...names] = process.argv.slice(isPartial ? 3 : 2);
   const steps = readFileSync(stepsFile, "utf8").split("\n").filter(Boolean);
   const runs = new Map(names.map((name) => [basename(name), filesOfRun(name)]));
-  // Another failed step may be a run too: one that repeats tests, whose passes do not count.
+  // Other failed steps may have results too. They repeat tests, so their passes are not counted.
   const failures = [...new Set([...steps, ...runs.keys()])].flatMap((name) => {
     const files = runs.has(name) ? runs.get(name) : filesOfRun(join(dirname(stepsFile), name));
     const tests = files?.flatMap(failuresOf) ?? [];

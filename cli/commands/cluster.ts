@@ -178,7 +178,7 @@ function settingTexts({ regions, ...view }: ClusterSettingsView): [string, strin
   return regions === null ? general : [...general, ...regionTexts(regions)];
 }
 
-/** @throws {UsageError} naming all mistakes, before anything is sent */
+/** @throws {UsageError} listing all invalid assignments, before anything is sent */
 function assignmentsOf(args: readonly string[]): Readonly<Record<string, string>> {
   const settings: Record<string, string> = {};
   for (const arg of args) {

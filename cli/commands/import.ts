@@ -232,7 +232,7 @@ async function showStatus(context: Context): Promise<ExitCode> {
   return views.some(({ status }) => status === null) ? exitCodes.failed : exitCodes.ok;
 }
 
-/** @throws {NotFoundError} when there is none */
+/** @throws {NotFoundError} if no migration is in progress */
 async function namespacesInProgress(context: Context): Promise<string[]> {
   const views = await importsOf(await context.connected(), context.options.namespace);
   if (views.length === 0) throw new NotFoundError("no migration in progress");

@@ -91,7 +91,7 @@ function withName(command: Command): Command {
 
 /**
  * Finds a current or removed node by name.
- * @throws {NotFoundError} when there never was such a node
+ * @throws {NotFoundError} if the node is unknown
  */
 export async function nodeNamed(context: Context, name: string): Promise<NodeView> {
   const nodes = await context.client.admin.nodes();
@@ -117,7 +117,7 @@ async function awaitRegistration(context: Context, name: string): Promise<NodeVi
   }
 }
 
-/** Why a node cannot take shards. */
+/** Explains why a node cannot accept shards. */
 function unavailableReason({ id, state, pid }: NodeView): string {
   if (state === "GONE") {
     return `${id} was removed from the cluster; to rejoin, start it with an empty data directory`;

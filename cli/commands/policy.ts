@@ -37,7 +37,9 @@ function withFileFlags(command: Command): Command {
     .option("--force", "reset omitted settings, and prune namespaces, even if that loses data");
 }
 
-/** If the last file silently won, --prune would delete what the others list. */
+/**
+ * Rejects a repeated --file. If only the last applied, --prune would delete what the others list.
+ */
 function onlyFile(path: string, previous: string | undefined): string {
   if (previous === undefined) return path;
   throw new InvalidArgumentError("Specify only one file.");

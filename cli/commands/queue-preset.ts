@@ -1,4 +1,4 @@
-// The settings that `cachectl namespace create --queue` stands for.
+// The settings that `cachectl namespace create --queue` expands to.
 
 import { setTimeout as delay } from "node:timers/promises";
 import { newNamespaceConfig } from "../../src/model/namespace-config.js";
@@ -29,7 +29,7 @@ export async function withQueueSettings(
   const named = new Set(given.map(nameOf));
   const all = [...queueSettings.filter((one) => !named.has(nameOf(one))), ...given];
   const others = all.filter((one) => one !== durable);
-  // Other mistakes are reported by the caller.
+  // Other invalid settings are reported by the caller.
   if (named.has("durable") || !parseNamespaceAssignments(others, newNamespaceConfig).ok) return all;
   const parsed = parseNamespaceAssignments(all, newNamespaceConfig);
   const blocker = parsed.ok ? await versionBlocker(context) : parsed.problems.join("; ");

@@ -66,7 +66,7 @@ async function viewsOf(context: Context): Promise<readonly (RaftView | Unrespons
   );
 }
 
-/** Whether there is a leader, or how many voters are missing to elect one. */
+/** Describes a missing leader or unresponsive voters; undefined if the group is healthy. */
 function problemOf(views: readonly (RaftView | Unresponsive)[]): string | undefined {
   const responses = views.filter(isView);
   const newest = responses.reduce((a, b) => (b.appliedIndex > a.appliedIndex ? b : a));

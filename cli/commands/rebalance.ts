@@ -53,7 +53,7 @@ export async function runRebalance(
     admin.rebalance({ onto, reason }, { requestId }),
   );
   const goal = {
-    // Moves to that node that are already running count as well.
+    // Any rebalance that is already running satisfies the request.
     isPursuedBy: ({ kind }: OperationView) => kind === "rebalance",
     isReached: async () => (await admin.planRebalance({ onto })).moves.length === 0,
     value,

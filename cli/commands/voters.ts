@@ -122,7 +122,7 @@ async function awaitChange(
   });
 }
 
-/** If the leader changes, query the new one. */
+/** Errors are ignored because the leader may have changed; the next poll queries the new one. */
 const none = (): undefined => undefined;
 
 /** The Raft status of the leader, if there is one, and the names of all nodes. */

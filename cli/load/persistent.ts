@@ -3,7 +3,7 @@
 
 import { CacheError, type CallOptions } from "../../src/sdk/index.js";
 
-/** Milliseconds after which a request counts as failed, unless more is allowed. */
+/** The default time in milliseconds after which a request counts as failed. */
 export const defaultTimeoutMs = 10_000;
 
 const pauseMs = 20;

@@ -11,9 +11,9 @@ export type LoadPlan = {
   readonly seconds: number;
   readonly concurrency: number;
   readonly valueBytes: number;
-  /** The share of reads, 0 to 1. */
+  /** The fraction of reads, 0 to 1. */
   readonly reads: number;
-  /** The number of different keys. */
+  /** The number of distinct keys. */
   readonly keys: number;
 };
 
@@ -41,7 +41,7 @@ export class SteadyLoad {
 
   /**
    * Writes every key once, so that reads find them. Not measured.
-   * @throws {CacheError} when a key cannot be written for a while
+   * @throws {CacheError} when a key cannot be written within the timeout
    */
   async fill(plan: LoadPlan): Promise<void> {
     const value = new Uint8Array(plan.valueBytes).fill(0x78);

@@ -9,10 +9,10 @@ import { UsageError } from "../exit-code.js";
 
 type Bytes = AsyncIterable<Buffer>;
 
-/** Bytes read from the file at once. Small, so that they reflect the reader's progress. */
+/** The read size. It is small, so that the bytes read track the reader's progress. */
 const fileChunkBytes = 16 * 1024;
 const textChunkBytes = 64 * 1024;
-/** The first bytes, which identify the kind of file. */
+/** The number of leading bytes that identify the file format. */
 const headBytes = 8;
 
 /** Magic bytes of compressed files, and the tool that decompresses each format. */
@@ -24,7 +24,6 @@ const compressedFormats = [
   { by: "zip", tool: "unzip -p", head: "504b0304" },
 ] as const;
 
-/** Byte order marks. */
 const byteOrderMarks = [
   { encoding: "utf-8", head: "efbbbf" },
   { encoding: "utf-16le", head: "fffe" },
@@ -45,7 +44,7 @@ export class TraceText {
     this.#chunks = this.#decoded();
   }
 
-  /** Opens a file, or standard input as `-`. @throws {UsageError} when it cannot be a trace */
+  /** Opens a file, or standard input as `-`. @throws {UsageError} if it is not a valid trace */
   static async open(path: string): Promise<TraceText> {
     try {
       const text = new TraceText(path, path === "-" ? 0 : (await stat(path)).size);
@@ -56,7 +55,7 @@ export class TraceText {
     }
   }
 
-  /** The share of the file that was read, 0 to 1; undefined for a pipe. */
+  /** The fraction of the file read so far, 0 to 1; undefined for a pipe. */
   get share(): number | undefined {
     return this.#fileBytes === 0 ? undefined : Math.min(1, this.#readBytes / this.#fileBytes);
   }

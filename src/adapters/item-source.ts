@@ -74,8 +74,8 @@ export class ItemSource<Value> {
   }
 
   /**
-   * Closes the client if it came from a function: it is not shared. The next use connects again. A
-   * client that the application has connected stays open.
+   * Closes the client if a connect function created it; the next use reconnects. A client passed in
+   * by the application stays open.
    */
   async close(): Promise<void> {
     if (typeof this.#source !== "function") return;

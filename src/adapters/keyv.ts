@@ -168,7 +168,7 @@ export class KeyvHoldfast extends EventEmitter {
     return results;
   }
 
-  /** @throws the error, if `throwOnErrors` is set */
+  /** Runs an operation, and warns about access errors before rethrowing them. */
   async #run<Result>(work: (items: NamespaceClient<unknown>) => Promise<Result>): Promise<Result> {
     try {
       return await work(await this.#source.items());

@@ -10,7 +10,7 @@ type Limits = { limit(key: Key, options: LimitOptions): Promise<LimitResult> };
 /** The request fields that Express and Fastify have in common. */
 export type LimitedRequest = { readonly ip?: string | undefined };
 
-/** A response of Express, or of Fastify behind `raw`. */
+/** An Express response, or the `raw` response of Fastify. */
 type ExpressResponse = {
   setHeader(name: string, value: string): unknown;
   statusCode: number;
@@ -85,7 +85,9 @@ export function rateLimit<Request extends LimitedRequest = LimitedRequest>(
   };
 }
 
-/** Identifies a visitor, who can choose any port and any address of an IPv6 /64 network. */
+/**
+ * Reduces an address to a client key, since a client can vary its port and its address in a /64.
+ */
 function networkOf(ip: string): string {
   // Some proxies append the client's port in X-Forwarded-For.
   const address = isIPv6(ip) ? ip : ip.replace(/:\d+$/, "").replace(/^\[(.*)\]$/, "$1");

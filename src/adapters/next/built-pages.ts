@@ -131,7 +131,7 @@ export class BuiltPages {
   }
 
   /**
-   * After the build, the present stamp is valid only together with the records of the revalidations
+   * After the build, the current stamp is valid only together with the records of the revalidations
    * in between. Under a `ttl_max` these may have expired, or be in another region, so every
    * invalidation in the cluster's history has to count.
    */

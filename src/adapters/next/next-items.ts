@@ -59,7 +59,7 @@ export type ServableItem<Content> = Pick<Stored<Content>, "content" | "tags" | "
 
 /** State that a read passes to the write of the following render. */
 export type RenderStart = {
-  /** Undefined means the read failed, so nothing can show that the result is still valid. */
+  /** Undefined means the read failed, so the result cannot be validated. */
   readonly stamp: number | undefined;
   readonly readerTags: readonly string[];
   /** When the read ended, by {@link clock}. */
@@ -116,7 +116,7 @@ export class NextItems {
         this.#warn("revalidate tags", error);
         throw error;
       }
-      // All stamps so far would reject the renders that the revalidation causes.
+      // All earlier stamps would invalidate the renders that this revalidation triggers.
       await this.#takeAnyStamp();
     });
   }
@@ -147,7 +147,7 @@ export class NextItems {
   }
 
   /**
-   * @param readerTags tags that count for this reader, besides the entry's own
+   * @param readerTags tags that apply to this reader, besides the entry's own
    * @param otherwise a fallback lookup for when the cluster has no entry
    */
   async read<Content>(

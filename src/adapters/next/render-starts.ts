@@ -28,7 +28,7 @@ export class RenderStarts {
   }
 }
 
-/** Drops the read that is closest to its predecessor, which then represents it. */
+/** Drops the read that is closest to its predecessor, which is then used in its place. */
 function thin(starts: RenderStart[]): void {
   const gaps = starts.slice(1, -1).map(({ at }, before) => at - (starts[before]?.at ?? 0));
   starts.splice(1 + gaps.indexOf(Math.min(...gaps)), 1);

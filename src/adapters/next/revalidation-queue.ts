@@ -25,7 +25,7 @@ export class RevalidationQueue {
   }
 
   /**
-   * Applies a revalidation now, or else later.
+   * Applies a revalidation, or queues it for a retry on failure.
    * @throws {CacheError} when it fails and the queue is full
    */
   async revalidate(tags: readonly string[], durations: Durations | undefined): Promise<void> {

@@ -106,7 +106,7 @@ async function invalidate(items: Items, kind: Kind, tags: readonly string[]): Pr
   await items.invalidateTags(targets);
 }
 
-/** @param expiredToo whether to include the expiries that guards are certain to have seen */
+/** @param expiredToo whether to also read the `expired` records that guards already cover */
 export async function readRecords(
   items: Items,
   tags: readonly string[],
@@ -128,8 +128,8 @@ async function readRecord(items: Items, kind: Kind, tag: string): Promise<Revali
 }
 
 /**
- * Turns the records that instances of earlier releases have left into invalidations, if they may
- * concern an entry of this age. Returns whether there were any.
+ * Converts records written by earlier releases into invalidations, if they may apply to an entry of
+ * this age. Returns whether there were any.
  */
 export async function applyLegacyRecords(
   items: Items,

@@ -15,7 +15,7 @@ import {
 import type { Durations } from "./revalidation-records.js";
 import { type CacheControl, type Content, type RouteContent, tagsOf } from "./route-content.js";
 
-/** The options that this handler uses, of those that Next.js passes to its constructor. */
+/** The subset of Next.js's constructor options that this handler uses. */
 export type HandlerContext = {
   /** The build's `server` directory. */
   readonly serverDistDir?: string | undefined;

@@ -20,7 +20,7 @@ export type Baseline = {
   /** The prefix of all keys that the stamp is valid for: see {@link slotPrefix}. */
   readonly prefix: string;
   readonly stamp: number;
-  /** How long guards are needed. */
+  /** The TTL of the guards. */
   readonly ttlMs: number;
 };
 

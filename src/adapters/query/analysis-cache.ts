@@ -21,14 +21,14 @@ type Entry = {
 /** A token bucket: an application that inlines its values may never repeat a statement. */
 const burst = 200;
 const perSecond = 5;
-/** An analysis on a dead connection must not hold up its callers, or the queue. */
+/** An analysis on a dead connection must not block its callers, or the queue. */
 const timeoutMs = 10_000;
 
 export class AnalysisCache {
   readonly #runSql: RunSql;
   readonly #batch: Batch;
   readonly #worker: WorkerStatus;
-  /** A position at which a standby has the schema of this version. */
+  /** A WAL position from which a standby is known to have this schema version. */
   #schema: { readonly version: string; readonly at: bigint } | undefined;
   readonly #entries = new TextMap<Entry>(() => ({}));
   #tokens = burst;

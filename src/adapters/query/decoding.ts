@@ -12,7 +12,7 @@ export type TypeParsers = {
 /** The part of the driver's configuration that an adapter can access. */
 export type Decoders = { readonly types?: TypeParsers | undefined; readonly others?: unknown };
 
-/** Source code does not show what a parser has captured. Prisma supports all these types. */
+/** Sample values, since a parser's source omits its closure. Prisma supports all these types. */
 const samples = String.raw`1::int2 1::int4 1::int8 1.50::numeric 1.5::float4 1.5::float8 true
   'Ab'::text 'Ab'::varchar 'Ab'::char(3) '\x00'::bytea md5('')::uuid '03:04'::time
   '2000-01-02'::date '2000-07-02'::timestamp '2000-01-02'::timestamptz

@@ -1,6 +1,6 @@
-// Remembers when this process last read or wrote each table without the cache. After that it may
-// know newer rows than the cached ones, which must then not be served during a database outage.
-// Names have no schema, and may include other words of a statement; both only make it stricter.
+// Remembers when this process last read or wrote each table without the cache. It may then have
+// seen newer rows than the cached ones, which must not be served during a database outage. Names
+// are unqualified and may include a statement's other identifiers; both are conservative.
 
 import type { QueryBoard } from "../../sdk/query-board.js";
 

@@ -25,7 +25,7 @@ const unusedOption =
   "Drizzle's cache option has no effect in Drizzle 1.0; use holdfastCache(cache, drizzle(pool))";
 
 const wraps = new WeakMap<object, (db: object) => void>();
-/** Options that no database object has taken yet. */
+/** Options that no database object has used yet. */
 const waiting = new Set<object>();
 
 function stopWaiting(option: object): void {

@@ -8,7 +8,7 @@ type Fields = Readonly<Record<string, unknown>>;
 /** `pg` returns an object; postgres.js returns an array with hidden properties. */
 type StoredResult = { readonly result: object; readonly hidden?: Fields };
 
-/** Leaves out the functions and connections that drivers attach. */
+/** Omits the functions and connections that drivers attach. */
 export function storedFormOf(result: unknown, hasMetadata: boolean): StoredResult {
   const { command, count, columns, rowCount, oid, rows, fields } = result as Fields;
   const described = (list: unknown) =>

@@ -101,7 +101,10 @@ export class CachedSession {
     };
   }
 
-  /** The session may be a single connection, with settings, locks or a transaction of its own. */
+  /**
+   * Disables caching: the session may be a single connection with its own settings, locks or
+   * transaction.
+   */
   pin(): string {
     this.#pinned = "it may run on a dedicated connection with its own state; give Drizzle a pool";
     return this.#pinned;

@@ -225,9 +225,9 @@ export function watchCompiler(compiler: Compiler): Compiler {
 }
 
 /**
- * A connection from when it is taken from the pool until it is released. Only a connection that was
- * taken for a single statement uses the cache. A pinned one may have settings and locks of its own,
- * and waiting for another caller's load while holding it can exhaust the pool.
+ * Represents one checkout of a pooled connection. Only a connection that was taken for a single
+ * statement uses the cache. A pinned one may have settings and locks of its own, and waiting for
+ * another caller's load while holding it can exhaust the pool.
  */
 export class CachedConnection implements Connection {
   readonly statements: Statements;

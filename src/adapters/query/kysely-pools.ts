@@ -44,8 +44,8 @@ export function watchPools(made: { readonly prototype: object } | undefined): vo
 }
 
 /**
- * A driver does not know why a connection is taken. Kysely hands out every pinned one, as in
- * `db.connection()`, through this class.
+ * Detects pinned connections, as in `db.connection()`. Drivers cannot distinguish them, but Kysely
+ * provides each through this class.
  * @param made Kysely's class SingleConnectionProvider; a bundle without Kysely has none
  */
 export function watchPinning(made: { readonly prototype: object } | undefined): void {

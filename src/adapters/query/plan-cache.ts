@@ -18,7 +18,7 @@ export class PlanCache {
     this.#kind = kind;
   }
 
-  /** The same as {@link planOf}. */
+  /** Returns the memoized result of {@link planOf}. */
   get(query: ReadQuery, given: PlanContext): Plan | string {
     const text = textOf(query, given);
     if (text === undefined || text.length > charactersMax) return planOf(this.#kind, query, given);

@@ -47,7 +47,7 @@ const filteredInputs: Readonly<Record<string, readonly string[]>> = {
   ...{ Inner: ["Outer", "Inner"], Semi: ["Outer", "Inner"], "Right Semi": ["Outer", "Inner"] },
   ...{ Left: ["Inner"], Anti: ["Inner"], Right: ["Outer"], "Right Anti": ["Outer"] },
 };
-/** Nodes that a condition can be moved below, unlike limits, aggregates and windows. */
+/** Nodes through which a condition can be pushed down, unlike limits, aggregates and windows. */
 const rowWise = /^(?:Nested Loop|Hash Join|Merge Join|Hash|Sort|Materialize|Memoize)$/;
 /** EXPLAIN names the columns of these nodes after their first input only. */
 const merging = /Append|Union|SetOp/;
@@ -184,7 +184,7 @@ function equalitiesIn(condition: string): string[][] {
   return sides.length === 2 ? [sides, sides.toReversed()] : [];
 }
 
-/** The nodes in these inputs to which a condition of `node` could be moved. */
+/** The nodes in these inputs to which a condition of `node` could be pushed down. */
 function below(node: PlanNode, inputs: readonly string[]): PlanNode[] {
   return (node.Plans ?? [])
     .filter((child) => inputs.includes(`${child["Parent Relationship"]}`))

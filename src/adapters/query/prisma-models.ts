@@ -46,7 +46,9 @@ const keywords = new Set(
   ),
 );
 
-/** The prefix of the name under which {@link PrismaTables.withNeeds} lists the needs of a field. */
+/**
+ * The prefix of the name under which {@link PrismaTables.withNeeds} lists a field's dependencies.
+ */
 const neededBy = "needed by ";
 
 export function isRead(operation: string): boolean {
@@ -81,7 +83,7 @@ export class PrismaTables {
     this.#schema = schema;
   }
 
-  /** All tables that an operation may touch. @param args its arguments */
+  /** Returns all tables that an operation may access. */
   of(model: string, operation: string, args: unknown): readonly TableUse[] {
     // The row of a cursor decides where the result begins, and need not satisfy any condition.
     const isNarrow = isRead(operation) && !hasCursor(args);

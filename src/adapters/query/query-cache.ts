@@ -45,7 +45,7 @@ import { queriesSource, WorkerStatus } from "./worker-status.js";
 
 /** The load timeout: the longest that the cache lets other callers wait. */
 const loadMsMax = 60_000;
-/** Reasons already reported to the application, and queries whose results cannot be cached. */
+/** The size limit of the sets of reported warnings and of uncacheable queries. */
 const reportedMax = 1000;
 /** Longer than it takes for the values of a frozen near cache to expire. */
 const defaultWriteWaitMs = 2000;
@@ -215,12 +215,12 @@ export class QueryCache {
     await (await this.#source.items()).invalidateTags(tags, { wait: "all", local: true });
   }
 
-  /** Reasons to bypass the cache that are known without asking the database or the worker. */
+  /** Reasons to bypass the cache that are known without querying the database or the worker. */
   #blockerOf({ query, options, record, startedAt }: Read): string | undefined {
     if (options.fresh) return "the option fresh is set";
     const bypass = query.bypass ?? (query.reads ? undefined : classify(query.name).bypass);
     if (bypass !== undefined) return this.warn(bypass);
-    // `grace` asks for a fallback during outages, however rarely the statement hits.
+    // `grace` requests a fallback during outages, however rarely the statement hits.
     if (record.hitsRarely(startedAt) && options.grace === undefined)
       return "the query's cache hit ratio is too low";
     return this.#uncacheable.get(query.name);
@@ -246,7 +246,7 @@ export class QueryCache {
     if (analysis === busyReason || analysis === behindReason) return analysis;
     if (typeof analysis === "string") return this.warn(analysis);
     if (pending instanceof Promise) await this.#worker.refresh(facts.database);
-    // The heartbeat is valid only for the latest board.
+    // The heartbeat is valid only for the latest `QueryBoard`.
     const { board } = this.#worker;
     if (board?.schemaVersion !== schemaVersion) return this.#planOf(read);
     return this.#usablePlan(read, { facts, board, analysis });

@@ -36,7 +36,7 @@ export function hasReplayed(rows: Rows | undefined, watermark: bigint): boolean 
   return typeof at === "string" && positionOf(at) >= watermark;
 }
 
-/** Call this with the load lease. */
+/** The caller must hold the load lease. */
 export async function loadQuery<Result>(
   load: Load<Result>,
   { tags, standbyEpoch, parents }: Plan,
@@ -57,7 +57,7 @@ export async function loadQuery<Result>(
     return { result, tags: parents?.tagsOf(results[1]) ?? tags };
   } catch (error) {
     if (results.length > 0 || isDatabaseUnavailable(error)) throw error;
-    // The query must not fail because a server withholds its position.
+    // The query must not fail because the replay position cannot be read.
     return { result: await load(), tags: undefined };
   }
 }

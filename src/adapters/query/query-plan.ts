@@ -36,7 +36,7 @@ export type PlanContext = {
   readonly analysis: Analysis;
   readonly options: Omit<QueryOptions, "scope">;
   readonly scope: string | undefined;
-  /** Whether all callers have the same scope, and hence the role that the session shows. */
+  /** Whether all callers have the same scope, and hence the session's role. */
   readonly isScopeFixed: boolean;
   /** @throws {Uncacheable} if a value cannot be encoded in a key */
   readonly encode: (parts: unknown) => string;

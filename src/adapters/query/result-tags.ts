@@ -23,7 +23,7 @@ export type UsedTable = Pick<TableUse, "only" | "joins"> & {
 export type Dependency = {
   readonly table: string;
   readonly tags: readonly string[];
-  /** For reports. */
+  /** A human-readable description, for `queryStats`. */
   readonly description: string;
 };
 

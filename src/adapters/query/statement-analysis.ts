@@ -52,7 +52,7 @@ const knownNodes = new Set(
   Aggregate, WindowAgg, Unique, SetOp, Limit`.split(/,\s+/),
 );
 
-/** Returns the analysis, or why there is none for now. */
+/** Returns the analysis, or the reason why it is temporarily unavailable. */
 export async function analyze(
   sql: string,
   board: QueryBoard,
