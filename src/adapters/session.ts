@@ -31,7 +31,7 @@ type StoredCookie = {
 type SessionFactory = { createSession(request: object, data: object): object };
 type Done<Result = void> = (error?: unknown, result?: Result) => void;
 
-/** Milliseconds between checks of whether the cluster is back. */
+/** Milliseconds between checks for the cluster's recovery. */
 const probeMs = 500;
 
 const noop = (): void => undefined;

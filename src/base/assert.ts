@@ -6,8 +6,8 @@ export class AssertionError extends Error {
 }
 
 /**
- * Stops the program when `condition` does not hold.
- * @param what a text, or a function if building the text costs more than the check
+ * Throws if `condition` does not hold.
+ * @param what the message, or a function if building it costs more than the check
  * @throws {AssertionError} naming `what` when the condition is false
  */
 export function assert(condition: unknown, what: string | (() => string)): asserts condition {

@@ -7,7 +7,7 @@ import { TextMap } from "./text-map.js";
 
 /** The hit ratio is evaluated after this many lookups. */
 const windowSize = 100;
-/** The first miss of a key says little, since the cache may still be warming up. */
+/** The first miss of a key is discounted, since the cache may still be warming up. */
 const coldMissWeight = 0.05;
 const recentKeysMax = 1000;
 /** The hit ratio at which caching pays off. For slow queries, the cost of a miss hardly matters. */

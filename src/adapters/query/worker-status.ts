@@ -43,7 +43,7 @@ export function positionOf(text: string): bigint {
 export class WorkerStatus {
   /** An access error would otherwise look as if no worker were running. */
   readonly warnIfDenied = accessWarner(queriesName);
-  /** The latest board. Unless {@link isCurrent}, its results may be stale. */
+  /** The latest list of tracked tables. Unless {@link isCurrent}, cached results may be stale. */
   board: QueryBoard | undefined;
   maxStalenessMs = 1000;
   readonly #source: ItemSource<unknown>;
@@ -73,7 +73,7 @@ export class WorkerStatus {
     return this.#currentUntil - this.maxStalenessMs;
   }
 
-  /** Reads the status if that is due. Returns a promise only if it is worth waiting for. */
+  /** Reads the status if that is due. Returns a promise only if the caller should await it. */
   refresh(database: string): Promise<void> | undefined {
     const isOther = this.#database !== database;
     if (isOther) {
@@ -110,7 +110,7 @@ export class WorkerStatus {
     return watermark?.epoch === epoch ? positionOf(watermark.position) : undefined;
   }
 
-  /** Keeps a key alive that shows the worker what applications need. */
+  /** Renews a key that signals application demand to the worker. */
   hint(key: string, now: number): void {
     if (now < (this.#hints.get(key) ?? 0)) return;
     this.#hints.set(key, now + hintRenewalMs);

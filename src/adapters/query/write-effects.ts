@@ -56,7 +56,7 @@ export function redefinedTablesOf(writes: readonly Write[], board: QueryBoard): 
   );
   const names = new Set(mentioned);
   for (const name of names) for (const source of board.views[name]?.reads ?? []) names.add(source);
-  // The board does not say to which table a partition belongs.
+  // The worker does not publish the parent table of a partition.
   const hasPartition = mentioned.some((name) => board.tables[name] === partitionReason);
   const all = hasPartition ? Object.keys(board.tables) : [...names];
   return all.filter((name) => typeof board.tables[name] === "object");

@@ -21,8 +21,8 @@ export class FailedLogins {
   }
 
   /**
-   * Records a refusal. Returns whether it is the address's first in its window, and so worth a log
-   * line.
+   * Records a failed login. Returns whether it is the address's first in its window, and should be
+   * logged.
    * @param guess identifies the invalid token; undefined if none was presented
    */
   add(address: string, guess: string | undefined, now: Instant): boolean {

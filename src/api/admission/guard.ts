@@ -19,12 +19,12 @@ import { FailedLogins } from "./failed-logins.js";
 
 /** The credentials and the address of a caller. Only the address is logged. */
 export type Credentials = {
-  /** The address that it calls from, without the port. */
+  /** The remote address, without the port. */
   readonly address: string;
   readonly token?: string | undefined;
   /** The user that the token must belong to, if the protocol supplies one. */
   readonly user?: string | undefined;
-  /** The subject of the connection's certificate. It counts only without a token. */
+  /** The subject of the connection's certificate. Ignored if a token is present. */
   readonly certificate?: CertifiedName | undefined;
 };
 
@@ -52,11 +52,11 @@ export class Caller {
   readonly name: string | undefined;
   /** Undefined if the caller is unrestricted, as when security is off. */
   readonly presented: Presented | undefined;
-  /** The facts that the last check was based on. */
+  /** The inputs and result of the last check, cached. */
   users: Users | undefined;
   expiresAt = Number.POSITIVE_INFINITY;
   principal: Principal | CacheError | undefined;
-  /** The namespace that it was last allowed to read, and to write. */
+  /** The namespaces of the last permitted read and write, cached. */
   readable: string | undefined;
   writable: string | undefined;
 
@@ -92,7 +92,7 @@ export class Guard {
   readonly #accepted = new Set<string>();
   /** Cached views, keyed by the roles that they derive from. */
   readonly #views = new WeakMap<object, Record<"see" | "read", NamespaceView | undefined>>();
-  /** The users by the ids of their tokens, for one state of the users. */
+  /** An index from token id to user, for one version of `users`. */
   #owners: { readonly users: Users; readonly byToken: ReadonlyMap<string, User> } | undefined;
   readonly #listeners: (() => void)[] = [];
   /** The users that the listeners last checked against, and when the next token expires. */
@@ -108,8 +108,8 @@ export class Guard {
   }
 
   /**
-   * Accepts a caller.
-   * @throws {CacheError} UNAUTHENTICATED when its credentials are missing, wrong, expired or
+   * Authenticates a caller.
+   * @throws {CacheError} UNAUTHENTICATED when its credentials are missing, invalid, expired or
    * revoked
    */
   authenticate(credentials: Credentials): Caller {

@@ -13,7 +13,7 @@ export type ClientRates = {
   readonly perUser: number | undefined;
 };
 
-/** The `details` of the refusal. */
+/** The `details` of the rate limit error. */
 export type RetryAfter = { readonly retryAfterMs: number };
 
 /** The rate limits of one client. */

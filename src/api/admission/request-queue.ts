@@ -12,7 +12,7 @@ import type { TurnShare } from "./turn-share.js";
 
 /** The approximate memory of a request besides its contents. */
 const requestBytes = 2048;
-/** For callers that state no timeout. It applies only while such callers keep giving up. */
+/** For callers that specify no timeout. It applies only while such callers keep cancelling. */
 const assumedTimeoutMs = 1000;
 
 export type QueuedRequest = {
@@ -55,7 +55,7 @@ export class RequestQueue {
     if (this.#waiting.length === 0) share.await(this.#serve);
     this.#waiting.push({ request, at: clock.now() });
     this.#bytes += requestBytes + request.bytes;
-    // Nothing is read meanwhile, which slows the senders down.
+    // Backpressure: no input is read while this loop runs.
     while (this.#bytes > limits.parkedBytesMax) this.#serveOldest();
   }
 

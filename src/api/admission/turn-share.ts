@@ -7,19 +7,19 @@ import { RingBuffer } from "../../base/ring-buffer.js";
 /** Milliseconds of work on requests before timers run again. */
 const shareMs = 10;
 
-/** The time share that all clients of a listener use together. */
+/** The time budget shared by all clients of a listener. */
 export class TurnShare {
   #since: number | undefined;
   readonly #waiting = new RingBuffer<() => void>();
 
-  /** Whether the share is used up, so that other frames have to wait for the next turn. */
+  /** Whether the budget is exhausted, so that further requests must wait for the next turn. */
   get isSpent(): boolean {
     if (this.#since !== undefined) return performance.now() - this.#since >= shareMs;
     this.#begin();
     return false;
   }
 
-  /** Continues a stream in a later turn, after those that already wait. */
+  /** Resumes a stream in a later turn, in FIFO order. */
   await(resume: () => void): void {
     this.#waiting.push(resume);
     if (this.#since === undefined) this.#begin();

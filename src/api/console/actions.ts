@@ -103,7 +103,7 @@ function textsOf(value: unknown): Record<string, string> {
   );
 }
 
-/** @throws {CacheError} PERMISSION_DENIED when the viewer may not do that */
+/** @throws {CacheError} PERMISSION_DENIED when the viewer lacks the required role */
 export function requireAllowed(action: Action, viewer: Viewer): void {
   const isWrite = actionPermissions[action.kind].action === "write";
   const allows = isWrite ? viewer.writes : viewer.mayChange;

@@ -111,7 +111,7 @@ const formatters: Readonly<Record<HistoryKind, Formatter>> = {
   "user-token": ["user", (row) => `A token was created for user ${row.to}.`],
 };
 
-/** A row that a later release wrote may be of a kind that this one does not know. */
+/** Tolerates unknown kinds, which a newer release may have written. */
 export function eventText(row: HistoryRow): EventText {
   const formatter = Object.hasOwn(formatters, row.kind)
     ? formatters[row.kind as HistoryKind]

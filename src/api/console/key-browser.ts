@@ -37,7 +37,7 @@ export class KeyBrowser {
 
   async search(query: Pick<KeyScanRequest, "namespace" | "prefix" | "cursor">): Promise<KeysView> {
     let { cursor } = query;
-    // The upper half belongs to the source server of an import.
+    // Higher cursors are reserved for the source server of an import.
     if (!Number.isInteger(cursor) || cursor < 0 || cursor >= 2 * cursorEnd) {
       throw refusal("invalid cursor; start the search again");
     }

@@ -45,8 +45,8 @@ export function connectionOf(socket: Socket): Pick<SiteRequest, "isSecure" | "is
 }
 
 /**
- * Why a request is refused, or undefined when it is not.
- * @param requiresOrigin whether the request must state its origin, as browsers do for mutations
+ * Returns the reason to reject a request, or undefined if it is allowed.
+ * @param requiresOrigin whether the Origin header is required; browsers send it for mutations
  */
 export function crossSiteProblem(
   request: SiteRequest,
@@ -99,7 +99,7 @@ function partsOf(address: string): [host: string, port: string] {
   return [parts?.[1] ?? "", parts?.[2] ?? ""];
 }
 
-/** The headers of the page: it may load its own files only, and talk to this cluster only. */
+/** The page's security headers: it may load only its own files and connect only to this cluster. */
 export function pageHeaders(
   nodes: readonly NodeAddresses[],
   isSecure: boolean,

@@ -48,7 +48,7 @@ export type ConsoleSource = {
   memory(query: MemoryRequest, respond: (report: MemoryReport | CacheError) => void): void;
 };
 
-/** Milliseconds for an action. */
+/** The timeout of an action. */
 const actionMs = 10_000;
 
 type Parts = {

@@ -62,7 +62,7 @@ export type ShardView = {
 
 /** Sums over all nodes. Latencies in milliseconds. */
 export type TrafficRow = readonly [
-  /** Empty means all that the caller may see. */
+  /** Empty means all namespaces that the caller may see. */
   namespace: string,
   requests: number,
   failures: number,
@@ -75,10 +75,10 @@ export type TrafficRow = readonly [
   failureCode?: string,
 ];
 
-/** Slots that are new or have changed. */
+/** Time slots that are new or have changed. */
 export type TrafficView = {
   readonly slotMs: number;
-  /** The current slot, and how many of its milliseconds have passed. */
+  /** The current time slot, and how many of its milliseconds have passed. */
   readonly present: number;
   readonly passedMs: number;
   readonly slots: readonly { readonly at: number; readonly rows: readonly TrafficRow[] }[];

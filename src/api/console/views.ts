@@ -30,7 +30,7 @@ import type { Viewer } from "./viewer.js";
 
 /** The maximum number of recent history events on a page. */
 const eventsMax = 300;
-/** Operations that a page shows; a rebalance may have thousands of parts. */
+/** The maximum operations on a page; a rebalance may have thousands of moves. */
 const operationsMax = 100;
 
 /** @param urlOf returns a node's console URL */
@@ -105,7 +105,7 @@ function rowOf(namespace: string, point: TrafficPoint): TrafficRow {
   return failures > 0 ? [...row, point.failureCode] : row;
 }
 
-/** Three digits are enough for a chart. */
+/** Rounds to three significant digits, which suffices for a chart. */
 function brief(value: number | null): number | null {
   return value === null ? null : Number(value.toPrecision(3));
 }

@@ -10,11 +10,11 @@ type Need = { readonly action: Action; readonly namespace?: string };
 
 export type AccessRule = Permission & {
   /**
-   * What one request needs, where that depends on its fields. `each part`: the handler of a stream
-   * or batch checks its messages or items. Default: the declared action, on the cluster.
+   * The access that a request requires, if it depends on its fields. `each part`: the handler of a
+   * stream or batch checks its messages or items. Default: the declared action, on the cluster.
    */
   readonly needs?: ((request: never) => Need) | "each part";
-  /** Removes from the response what the caller may not see. */
+  /** Filters out the namespaces that the caller may not see. */
   readonly hides?: (response: never, seen: NamespaceView) => unknown;
   /** Filters responses that reveal items, which require read permission. */
   readonly hidesItems?: (response: never, read: NamespaceView) => unknown;

@@ -77,7 +77,7 @@ export function cacheHandlers(
   });
   const connections = new ReadYourWritesTable();
   const operation = operationsOf(context, backend, { leases, connections });
-  /** Adds the session token after the reply. Reads have the caller's token, if it sent one. */
+  /** Adds the updated session token to a response. For reads, it includes the caller's token. */
   const withToken = (
     response: { sessionToken?: Uint8Array | null | undefined },
     reply: DataReply,
@@ -188,7 +188,7 @@ function scanHandler(
     context,
     (request, deadline, reply) => {
       const { cursor, count, prefix, pattern } = request;
-      // The upper half belongs to the source server of an import.
+      // Higher cursors are reserved for the source server of an import.
       inRange("cursor", cursor, 0, 2 * cursorEnd - 1);
       inRange("count", count, 0, limits.scanKeysMax);
       const namespace = namespaceName(request.namespace);

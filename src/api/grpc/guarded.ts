@@ -40,7 +40,7 @@ export function callerOf(call: object): Caller {
   return caller;
 }
 
-/** The node that a caller's certificate names; undefined means none was required. */
+/** The node identified by a caller's certificate; undefined without a node certificate. */
 export function provenNode({ presented }: Caller): CertifiedNode | undefined {
   return presented?.kind === "certificate" && presented.of.kind === "node"
     ? presented.of
@@ -57,7 +57,7 @@ export function admit(guard: AccessGuard, path: string, credentials: () => Crede
   return admitBy(guard, rule, credentials, undefined);
 }
 
-/** The handlers of a service behind the guard. Every method must have a rule. */
+/** Wraps a service's handlers with access checks. Every method must have a rule. */
 export function guarded(
   guard: AccessGuard,
   definition: ServiceDefinition<UntypedServiceImplementation>,

@@ -109,7 +109,7 @@ function refuse(call: Call, ...error: ConstructorParameters<typeof CacheError>):
   call.emit("error", errorStatus(new CacheError(...error)));
 }
 
-/** The stream as a connection of the Redis listener. */
+/** Adapts the stream to a connection for the Redis listener. */
 function wireOf(call: Call): Duplex {
   const wire = new Duplex({
     read: () => void call.resume(),

@@ -27,15 +27,15 @@ export function addReflection(server: Services): void {
   const includeDirs = [protoRoot(), dirname(healthProto)];
   const files = [...protoFiles, healthProto];
   const loaded = loadSync(files, { keepCase: true, longs: String, includeDirs });
-  // Every message carries the descriptions of all files, and each would be decoded again.
+  // Every message carries the descriptors of all files, and each would be decoded again.
   const first = Object.values(loaded).find((one) => "fileDescriptorProtos" in one) as Described;
   const all = { ...first, fileDescriptorProtos: first.fileDescriptorProtos.map(withEntryNames) };
   new ReflectionService({ all }).addToServer(server as Server);
 }
 
 /**
- * protobufjs calls the entries of a map `applied_ms` "Applied_ms". protoc and grpcurl refuse the
- * whole file unless that is "AppliedMsEntry".
+ * protobufjs names the entry type of the map `applied_ms` "Applied_ms". protoc and grpcurl reject
+ * the file unless it is named "AppliedMsEntry".
  */
 function withEntryNames(encoded: Buffer): Buffer {
   const file = descriptor.FileDescriptorProto.decode(encoded) as {
@@ -75,7 +75,7 @@ export class HealthService {
   }
 }
 
-/** The package's folder `proto`. An image has only the copy in the build. */
+/** The package's `proto` directory. Container images have only the one in dist/. */
 function protoRoot(): string {
   const home = dirname(fileURLToPath(import.meta.resolve("holdfast/package.json")));
   return existsSync(join(home, "proto")) ? join(home, "proto") : join(home, "dist", "proto");

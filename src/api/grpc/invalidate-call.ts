@@ -40,7 +40,7 @@ export function runInvalidation(
   });
 }
 
-/** The callers of a round share their receipt, so it is encoded once. */
+/** Callers that were batched together share a receipt, so it is encoded once. */
 const encoded = new FrameWriter();
 let encodedReceipt: InvalidationReceipt | undefined;
 
@@ -84,7 +84,7 @@ const namedMax = 8;
 /** Some shards were not reached. Their items may or may not be invalidated. */
 function incomplete(receipt: InvalidationReceipt): CacheError {
   const parts = receipt.parts.filter((part) => part.error !== undefined);
-  // Names all that may still hold old values, not only the first.
+  // List every node and near cache that may still hold stale values.
   const missing = [...new Set(parts.flatMap((part) => part.missing))];
   const others = missing.length - namedMax;
   const names = missing.slice(0, namedMax).join(", ") + (others > 0 ? ` and ${others} more` : "");

@@ -80,7 +80,7 @@ export function invalidateResponse(
   };
 }
 
-/** The shards that were missed, at most {@link unreachedMax}. */
+/** The shards that did not confirm, at most {@link unreachedMax}. */
 export function unreachedParts(
   receipt: InvalidationReceipt,
 ): cache.v1.InvalidatedShard.$Properties[] {

@@ -58,7 +58,7 @@ export function linkHandlers(
   };
 }
 
-/** @throws {CacheError} INVALID_ARGUMENT unless it can name a link */
+/** @throws {CacheError} INVALID_ARGUMENT if the name is invalid */
 export function linkName(name: string): string {
   if (linkNamePattern.test(name)) return name;
   const shown = JSON.stringify(name.slice(0, 60));

@@ -41,7 +41,7 @@ type Upstream = { readonly client: Client; readonly headers: Metadata };
 
 /** Set by the relay: its cluster id. Such a call is never relayed again. */
 const clusterHeader = "holdfast-relayed-in";
-/** Each relayed call has a connection of its own. */
+/** The limit on concurrent relayed calls, each of which has its own connection. */
 const relayedMax = 1024;
 const unaryMsMax = 60_000;
 

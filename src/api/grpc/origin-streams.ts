@@ -98,7 +98,7 @@ export class OriginStreams {
   }
 
   /**
-   * A worker decides what readers get, and receives the keys and values of writers.
+   * Requires write permission, since a worker supplies values to readers and sees all writes.
    * @throws {CacheError} PERMISSION_DENIED or UNAUTHENTICATED
    */
   #authorize(call: Call, worker: cache.v1.OriginWorker | undefined): void {

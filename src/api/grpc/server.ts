@@ -48,7 +48,7 @@ export type GrpcServerOptions = {
   readonly transport: Pick<TcpPeerTransport, "accept">;
 };
 
-/** A server whose services are all behind the guard. */
+/** Wraps a server so that every service added to it has access checks. */
 function guardServer(
   server: Server,
   guard: AccessGuard,

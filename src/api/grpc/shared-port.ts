@@ -23,7 +23,7 @@ export class SharedPort {
   }
 
   /**
-   * Listens on "host:port", at every address of the host that this machine has. Returns the port,
+   * Listens on "host:port", on every local address that the host resolves to. Returns the port,
    * which the system chooses for port 0.
    * @param tls wraps connections in TLS; by default they are plaintext
    * @throws {Error} when no address can be bound

@@ -19,9 +19,9 @@ import { type CallContext, reported } from "./unary.js";
 type Call = ServerDuplexStream<Buffer, Buffer>;
 
 const { SubscribeRequest, SubscribeResponse } = cache.v1;
-/** Filters remembered for the roles of one user. */
+/** The maximum number of cached filters per set of roles. */
 const filtersMax = 64;
-/** Characters kept of a link worker's error message. */
+/** A link worker's error message is truncated to this length. */
 const errorMax = 500;
 /** Bounds the namespace names that a node retains from one link report. */
 const rejectedTextMax = 16_384;

@@ -81,7 +81,7 @@ function topologyOf(state: ControlState): Topology {
 /** Most log entries change nothing that clients see. */
 function sameForClients(a: Topology, b: Topology): boolean {
   const isSame = a.map === b.map && a.state.namespaces === b.state.namespaces;
-  // With other roles, a user may see other namespaces.
+  // A role change may change which namespaces a user can see.
   return isSame && a.state.users === b.state.users;
 }
 
@@ -119,7 +119,7 @@ class Watcher {
       this.#call.emit("error", errorStatus(asCacheError(error)));
       return;
     }
-    // The client only knew the parts that it was allowed to see.
+    // The visible namespaces have changed, so send a full update.
     if (seen !== this.#seen) this.#sent = undefined;
     this.#seen = seen;
     const update = this.#parts.updates.between(this.#sent, now, seen);

@@ -79,7 +79,7 @@ function isDroppable({ eviction, writePolicy }: NamespaceConfig): boolean {
 /** The part of a control state that clients need. */
 export type Topology = { readonly state: ControlState; readonly map: ShardMap };
 
-/** An update that replaces everything the client knew. */
+/** A full snapshot, which replaces the client's topology. */
 export function fullUpdate(now: Topology): cache.v1.WatchTopologyResponse.$Properties {
   const { state, map } = now;
   return {

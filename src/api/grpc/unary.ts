@@ -61,7 +61,7 @@ export type UnaryWork<Request, Response> = (
   trace: TraceContext | undefined,
 ) => void;
 
-/** The calls that count as requests of a client. */
+/** The path prefix of the calls that are rate-limited and queued. */
 const dataPath = "/cache.v1.CacheService/";
 
 /** A batch counts as the number of requests that it contains. */

@@ -116,7 +116,7 @@ export class CommandResponse extends EventEmitter implements Wire {
     process.nextTick(() => this.emit("close"));
   }
 
-  /** The whole request has been read, so there is nothing to hold back. */
+  /** The whole request has been read, so there is no input to pause. */
   pause(): void {}
 
   resume(): void {}

@@ -12,7 +12,7 @@ export class RequestError extends Error {
 /** Bytes and values that are parsed in one turn. */
 const turnBytes = 1024 * 1024;
 const turnValues = 8192;
-/** Values of all commands of a request together. */
+/** The limit on arguments across all commands of a request. */
 const valuesMax = 8 * limits.respWordsMax;
 
 const [quote, backslash, comma, open, close] = [0x22, 0x5c, 0x2c, 0x5b, 0x5d];

@@ -1,5 +1,5 @@
 // Converts RESP2 replies to JSON for the REST API, one value at a time, so that a large reply is
-// never held whole.
+// never fully buffered.
 
 const minus = 0x2d;
 const plus = 0x2b;

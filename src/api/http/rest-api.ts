@@ -53,7 +53,7 @@ export class RestApi {
     this.#options = options;
   }
 
-  /** Whether a request is for this listener, and not for a page that does not exist. */
+  /** Whether a request is a REST command, as opposed to a request for an unknown page. */
   isFor({ method, headers, url = "" }: IncomingMessage): boolean {
     if (method !== "GET" && method !== "HEAD") return true;
     const [, first = "", , third = ""] = url.split(/[/?]/);
@@ -127,8 +127,8 @@ export class RestApi {
   }
 
   /**
-   * The caller. Only a token proves intent: a browser uses its address and any client certificate
-   * on behalf of every page that it shows.
+   * Authenticates the caller. Requests without a token get CSRF checks, since any web page can use
+   * the browser's address and client certificate.
    * @throws {CacheError} UNAUTHENTICATED, or PERMISSION_DENIED for pages of other sites
    */
   #callerOf(request: IncomingMessage, { token }: Url): Caller {
@@ -232,7 +232,7 @@ export class RestApi {
   }
 }
 
-/** The commands in Redis' protocol. Other clients are served while many are encoded. */
+/** Encodes the commands as RESP, yielding to the event loop during large requests. */
 async function encodedFor({ form, commands }: ParsedCommands): Promise<Buffer> {
   const all = form === "multi-exec" ? [["MULTI"], ...commands, ["EXEC"]] : commands;
   const parts: Uint8Array[] = [];

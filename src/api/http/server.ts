@@ -81,7 +81,7 @@ export const pages: Readonly<Record<string, Page>> = {
   },
 };
 
-/** The default of {@link HttpServer}. */
+/** The default time limit for receiving a request. */
 const requestMsMax = 5000;
 /**
  * The idle timeout, which exceeds that of load balancers. A client that sends just as the

@@ -58,7 +58,9 @@ export function refusalOf(
  */
 const neverLimited = new Set(["select", "multi", "discard", "reset"]);
 
-/** Counts a request, or one for each of its keys. Returns the error if that is too many. */
+/**
+ * Charges a request to the rate limit, once per key. Returns the error if the limit is exceeded.
+ */
 export function rateLimitError(
   rateLimiter: RateLimiter,
   command: Command | undefined,
@@ -76,7 +78,7 @@ export function rateLimitError(
   }
 }
 
-/** The reply of a command that has thrown. */
+/** Converts a command's exception to an error reply. */
 export function failureReply(error: unknown, command: string, logger: Logger): Reply {
   if (error instanceof CommandError) return errorReply(error.message);
   if (error instanceof CacheError) return errorOf(error);

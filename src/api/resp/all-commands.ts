@@ -56,7 +56,7 @@ export function unknownCommand(name: string, args: readonly string[]): string {
   return `ERR unknown command '${name.slice(0, 128)}', with args beginning with: ${shown.join("")}`;
 }
 
-/** The error for a script that calls something other than a command on items. */
+/** The error for a script that calls anything other than a data command. */
 export function refusedInScripts(name: string): string {
   const refusal = "ERR This Redis command is not allowed from script";
   if (served.has(name)) return refusal;

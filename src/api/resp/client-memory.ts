@@ -12,7 +12,7 @@ export type Holder = {
   cut(reason: string): void;
 };
 
-/** Changes below this many bytes are not worth noting. */
+/** Smaller changes in usage are not recorded. */
 const stepBytes = 16 * 1024;
 
 export class ClientMemory {

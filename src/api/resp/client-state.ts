@@ -1,4 +1,4 @@
-// What a Redis client's commands have set up on its connection. client.ts describes the fields.
+// The per-connection state of a Redis client. client.ts documents the fields.
 
 import type { Slot } from "../../model/ids.js";
 import type { RespVersion } from "../../resp/reply-writer.js";

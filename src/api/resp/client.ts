@@ -40,14 +40,14 @@ export type Transaction = {
 /** A command of a transaction, with the database that is selected when it runs. */
 export type Queued = Database & { readonly command: Command; readonly args: Args };
 
-/** A key that the client watches, in the namespace that it had opened. */
+/** A watched key, with the namespace that was selected at the time. */
 export type WatchedKey = Watched & {
   readonly namespace: string;
-  /** The error of its WATCH, which then protects nothing. */
+  /** The error if the WATCH failed, in which case the key is not protected. */
   readonly failure?: string;
 };
 
-/** The parts that all clients of a node share. */
+/** The services shared by all clients of a node. */
 export type Services = {
   readonly data: Data;
   readonly completion: Completion;
@@ -62,7 +62,7 @@ export type Services = {
   readonly stats: CommandStats;
   readonly tracking: Tracking;
   readonly commands: readonly Command[];
-  /** The current clients, by their number. */
+  /** The connected clients, by id. */
   readonly clients: ReadonlyMap<number, Client>;
 };
 
@@ -77,7 +77,7 @@ export type Client = Subscriber & {
   readonly services: Services;
   /** Whether the client is an importer; see {@link Visitor.isImporter}. */
   readonly isImporter: boolean;
-  /** Whether its commands must take effect in their order. */
+  /** Whether its commands must take effect in order. */
   readonly isOrdered: boolean;
   name: string;
   readonly library: { name: string; version: string };
@@ -115,7 +115,7 @@ export type Client = Subscriber & {
   lastCommand: string;
   /** Records a completed write, for WAIT and read-your-writes. @param map the map's version */
   noteWrite(namespace: string, slot: Slot, shard: number, sequence: number, map: number): void;
-  /** Signs in. Returns the error, if any. */
+  /** Authenticates the client. Returns the error, if any. */
   signIn(user: string | undefined, token: string): ErrorReply | undefined;
   /** Restores the permissions that the client had before authenticating. */
   signOut(): void;
@@ -140,7 +140,7 @@ export type ClientCommand = Described & {
   readonly pushes?: ((client: Client, args: Args) => readonly Reply[]) | undefined;
   /** Whether the command is allowed while a RESP2 client is subscribed. */
   readonly isForSubscribers?: boolean | undefined;
-  /** Whether later requests may begin while only its reply is missing. */
+  /** Whether later requests may start while this command's reply is pending. */
   readonly isOvertaken?: boolean | undefined;
   /** Whether the command runs immediately, even inside a transaction. */
   readonly isImmediate?: boolean | undefined;
@@ -187,7 +187,9 @@ export function clientCommands(
   });
 }
 
-/** Bytes of names, channels, keys and queued commands that a client wants its node to remember. */
+/**
+ * The bytes that a client retains on the node: names, channels, watched keys and queued commands.
+ */
 export function retainedBytes(client: Client): number {
   const { name, library, transaction, watched } = client;
   const names = name.length + library.name.length + library.version.length;

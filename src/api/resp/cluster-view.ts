@@ -27,7 +27,7 @@ const cursorsMax = 16_384;
 const everySlot = { lo: 0 as Slot, hi: (slotCount - 1) as Slot };
 const notReady = errorReply("CLUSTERDOWN This node does not know the cluster yet");
 
-/** A primary's slots. It is the first of the nodes, and the others have replicas of some slots. */
+/** A primary's slots. `nodes` lists the primary first, then nodes that replicate some of them. */
 type Part = { readonly slots: Range[]; readonly nodes: readonly NodeEndpoint[] };
 
 export class ClusterView {
@@ -46,7 +46,7 @@ export class ClusterView {
     return idOf(this.#options.self);
   }
 
-  /** Whether this node tells clients that it serves the shard. */
+  /** Whether this node advertises itself as the shard's owner. */
   advertises(shard: ShardId): boolean {
     return this.#ownerOf(this.#options.map().shards[shard]?.primary) === this.#options.self;
   }
@@ -99,10 +99,10 @@ export class ClusterView {
       : Math.max(0, Math.min(...own.map(({ inSync }) => inSync.length - 1)));
   }
 
-  /** @param home the slot of all keys, if the client's database keeps them in one */
+  /** @param home the slot of a single-slot database */
   async slots(home?: Slot): Promise<Reply> {
     const parts = await this.#parts(home);
-    // Clients would accept an empty list and not ask another node.
+    // Clients would accept an empty list and not try another node.
     if (parts.length === 0) return notReady;
     return parts.flatMap(({ slots, nodes }) =>
       slots.map(
@@ -235,7 +235,7 @@ export class ClusterView {
   }
 }
 
-/** Forty hexadecimal digits, always the same for a node's name. */
+/** A stable Redis Cluster node id: 40 hexadecimal digits derived from the node's name. */
 function idOf(node: NodeId): string {
   return createHash("sha1").update(node).digest("hex");
 }

@@ -1,12 +1,12 @@
-// Takes one connection's data commands from admission to their replies. Most are served together
-// as a batch (batch/command-batch.ts), and only wait here as a run if some are at other primaries.
-// The others, and those that a run has failed to serve, go one by one:
+// Runs one connection's data commands, from admission to reply. Most are served as a batch
+// (batch/command-batch.ts), and wait here as a pending run only if some were forwarded to other
+// primaries. The rest, and those that a run failed to serve, are processed individually:
 //
-//   1. split    a command on several slots becomes one part for each (spread.ts)
+//   1. split    a multi-slot command becomes one part per slot (spread.ts)
 //   2. order    a command waits while its slot is busy (slot-queues.ts)
-//   3. group    neighbours on a slot share a step (shared-steps.ts, batch/joined-writes.ts)
-//   4. execute  as a batch of one, a native request or a step, on whichever node has the slot
-//   5. complete its effects and counters (completion.ts); the reply takes its place in the output
+//   3. group    adjacent commands share a step (shared-steps.ts, batch/joined-writes.ts)
+//   4. execute  as a batch of one, a native request or a step, on the node that owns the slot
+//   5. complete apply effects, update counters (completion.ts) and queue the reply
 //
 // Hot path: bench:mix.
 
@@ -41,12 +41,12 @@ import { runShares, type Share, sharesOf } from "./spread.js";
 /** The pipeline's interface to its connection. */
 export type Replies = {
   readonly logger: Logger;
-  /** Reserves a place for the reply to the current request. */
+  /** Reserves a reply queue entry for the current request. */
   readonly open: (bytes?: number) => Due;
   readonly openBefore: (due: Due, call: Call | undefined) => Due;
-  /** @param due undefined means that it is the current request */
+  /** @param due undefined for the current request */
   readonly complete: (due: Due | undefined, reply: Reply) => void;
-  /** Whether a command may start whose reply may be large. */
+  /** Whether there is buffer space to start a command, whose reply may be large. */
   readonly hasRoomFor: (due: Due) => boolean;
   /** Whether commands that have not started should be dropped. */
   readonly isAborted: () => boolean;
@@ -72,7 +72,7 @@ const unconfirmed = errorOf(
 );
 
 export class CommandPipeline {
-  /** Commands that are in forwarded runs. */
+  /** The number of commands in forwarded runs. */
   forwarded = 0;
   readonly #client: Client;
   readonly #parts: PipelineParts;
@@ -85,7 +85,7 @@ export class CommandPipeline {
   #repeats = 0;
   /** The slots that a command on many slots will reach in its later rounds. */
   readonly #reserved = new Set<Slot>();
-  /** Writes that have taken effect, and wait for replicas. */
+  /** The number of applied writes that await replica acknowledgement. */
   #unacknowledged = 0;
 
   constructor(client: Client, parts: PipelineParts, replies: Replies) {
@@ -94,7 +94,7 @@ export class CommandPipeline {
     this.#replies = replies;
     this.#queues = new SlotQueues({
       start: (queue) => this.#startQueued(queue),
-      // A write that may have run must be concluded even if its client does not read.
+      // A write that may have been applied must complete even if its client is not reading.
       mayStart: ({ due, repeats = 0 }) =>
         due === undefined || repeats > 0 || replies.isAborted() || replies.hasRoomFor(due),
       wake: replies.wake,
@@ -152,7 +152,7 @@ export class CommandPipeline {
     complete(last, rest);
   }
 
-  /** Whether a command that this node serves itself has to wait for earlier data commands. */
+  /** Whether a node-level command has to wait for earlier data commands. */
   holdsUp(command: Command, args: Args): boolean {
     if (!this.#client.isOrdered) return false;
     // Subscribers react by reading, perhaps from a replica or after a failover.
@@ -161,7 +161,7 @@ export class CommandPipeline {
     return this.isBusy && !isStateless(command, args);
   }
 
-  /** Runs a data command. Returns false if earlier ones have to end first. */
+  /** Runs a data command. Returns false if earlier ones must finish first. */
   run(command: ItemCommand, args: Args): boolean {
     const facts = this.#facts();
     const keys = keysOf(command, args);
@@ -188,7 +188,7 @@ export class CommandPipeline {
     return true;
   }
 
-  /** Starts everything that can start. Call this before any other kind of command. */
+  /** Starts all runnable commands. Call this before any other kind of command. */
   flushAll(): void {
     this.#startJoined();
     this.flush();
@@ -328,7 +328,7 @@ export class CommandPipeline {
   #startQueued(queue: SlotCommand[]): Promise<unknown> | undefined {
     const [client, facts, first] = [this.#client, this.#facts(), queue[0] as SlotCommand];
     const isAborted = this.#replies.isAborted();
-    // A write from a run has already started, so only its deadline ends it.
+    // A forwarded write has already started, so it is retried until its deadline.
     if (
       (isAborted || first.repeats) &&
       this.#now() >= (first.repeatUntil ?? Number.NEGATIVE_INFINITY)
@@ -387,7 +387,7 @@ export class CommandPipeline {
     return undefined;
   }
 
-  /** A local write has no identity and is never repeated, so later commands need not wait. */
+  /** A local write has no request id and is never retried, so later commands need not wait. */
   #awaitReplicas(write: Promise<void>): void {
     this.#unacknowledged++;
     write.then(this.#acknowledged, this.#abandon);
@@ -399,7 +399,7 @@ export class CommandPipeline {
 
   #execute(one: SlotCommand, isLocal: boolean): MaybeAsync<Reply> {
     const { batch, forwarder } = this.#parts;
-    // A whole command on a local slot has been offered to the batch already.
+    // An unsplit command on a local slot has been offered to the batch already.
     if (one.repeats !== undefined || (isLocal && !one.isPart)) return this.#request(one);
     if (isLocal) return batch.serveOne(this.#client, one.args) ?? this.#request(one);
     const run = batch.runOf(this.#client, one.args, one.slot);
@@ -428,7 +428,7 @@ export class CommandPipeline {
     return native !== undefined ? native : data.run(client, command, args, { isTracked });
   }
 
-  /** Completes the commands that a shared step has run, and puts the others back in their queue. */
+  /** Completes the commands that a shared step has run, and requeues the rest. */
   #completeShared(
     commands: readonly SlotCommand[],
     response: StepResponse,
@@ -488,7 +488,7 @@ function slotCommand(
   };
 }
 
-/** Whether a command changes nothing about the connection that a queued command still reads. */
+/** Whether a command leaves unchanged all connection state that queued commands depend on. */
 function isStateless({ name }: Command, args: Args): boolean {
   return name === "ping" || name === "echo" || (name === "client" && upper(args[1]) === "CACHING");
 }

@@ -59,7 +59,7 @@ export type SlowEntry = {
 const [argsMax, argBytesMax] = [32, 128];
 /** The hard limit on entries, regardless of `slowlog-max-len`. */
 const entriesMax = 4096;
-/** Scripts make up their own errors, so the kinds that are counted need a bound. */
+/** Scripts can return arbitrary error prefixes, so the number of counters is limited. */
 const errorKindsMax = 128;
 const minus = 0x2d;
 
@@ -105,13 +105,14 @@ export class CommandStats {
   observe(call: Call, ms: number, error?: ErrorReply): void {
     const { command, args, client, namespace: own } = call;
     if (!this.monitors.isEmpty) this.monitors.show(call);
-    // Redis Cluster rejects keys of several slots, too.
+    // Redis Cluster rejects cross-slot requests, too.
     if (error !== undefined && !(client.kind === "cluster" && error.text.startsWith("CROSSSLOT"))) {
       this.#rejections.note(error, { command: command.name, namespace: own });
     }
     if (!this.isSlow(ms) || command.name === "exec") return;
     const { address, name } = client;
-    // A client without a role in the selected database does not belong to that database's users.
+    // If the client has no role in the selected database, hide the entry from that database's
+    // users.
     const namespace = client.may("read", own) ? own : undefined;
     this.slow.unshift({
       id: this.#nextId++,
@@ -167,7 +168,7 @@ function errorTextOf(reply: Reply): string | undefined {
   return isEncodedError ? textOf(reply.bytes.subarray(0, 40)) : undefined;
 }
 
-/** With its subcommand. Unknown commands never run, so the number of names is bounded. */
+/** The name as `command|subcommand`. Unknown commands never run, so the set of names is bounded. */
 export function callName({ name, parts }: Described, args: Args): string {
   const second = args[1];
   return parts === undefined || second === undefined

@@ -50,7 +50,7 @@ export type ConnectionOptions = {
   readonly visitor?: Visitor | undefined;
 };
 
-/** The parts that all clients of a node share. */
+/** Dependencies shared by all connections of a node. */
 export type SharedParts = PipelineParts & {
   readonly guard: AccessGuard;
   readonly limiters: RateLimiters;
@@ -65,11 +65,11 @@ export type SharedParts = PipelineParts & {
 
 /** A turn's replies are sent in chunks of about this size. */
 const pieceBytes = 256 * 1024;
-/** Bytes of running requests and their replies, above which no further request begins. */
+/** No new request starts while running requests and queued replies exceed this many bytes. */
 const owedBytesMax = 8 * 1024 * 1024;
 /** The limits while writes are throttled. Only a request that has started can miss its deadline. */
 const throttledMax = { bytes: 128 * 1024, requests: 256 };
-/** The limit on pending replies, beyond which a command can no longer be overtaken. */
+/** With this many pending replies, a command such as PUBLISH blocks later requests. */
 const overtakenMax = 256;
 
 export class Connection extends ClientState implements Client, Holder {
@@ -124,7 +124,7 @@ export class Connection extends ClientState implements Client, Holder {
   #hasSentAll = false;
   /** Whether the client has suppressed the reply to the current request. */
   #isSkipped = false;
-  /** The request whose reply follows the push messages sent meanwhile. */
+  /** While set, push messages are inserted ahead of this request's reply. */
   #answering: Due | undefined;
   /** Bytes retained for this connection's commands; see {@link retainedBytes}. */
   #retained = 0;
@@ -174,7 +174,7 @@ export class Connection extends ClientState implements Client, Holder {
   }
 
   signIn(name: string | undefined, token: string): ErrorReply | undefined {
-    // Clients send this name with a password alone.
+    // Clients send the user name "default" when they have only a password.
     const user = name === "default" ? undefined : name;
     const address = this.#socket.remoteAddress ?? "";
     try {
@@ -203,7 +203,7 @@ export class Connection extends ClientState implements Client, Holder {
     const { awaited } = this.waits;
     const denied = awaited && denialOf(this, this.namespace, awaited.command, awaited.args);
     if (denied !== undefined) this.waits.end(denied);
-    // Silence would leave the client with stale values, or make it miss messages unnoticed.
+    // Disconnect, or the client would silently miss messages and keep stale values.
     if ((this.isSubscriber || this.tracker !== undefined) && !readsAnyDatabase(this)) this.end();
     if (this.caller === undefined || !this.may("see")) return;
     const readable = this.#options.guard.view(this.caller, "read");
@@ -615,13 +615,13 @@ export class Connection extends ClientState implements Client, Holder {
     return due;
   }
 
-  /** Counts the current request, unless its reply comes later. */
+  /** Records statistics for the current request, unless its reply is deferred. */
   #endCall(reply: Reply | undefined): void {
     if (this.#call !== undefined) this.services.completion.end(this.#call, reply);
     this.#call = undefined;
   }
 
-  /** @param due undefined means that it is the current request */
+  /** @param due undefined for the current request */
   #complete(due: Due | undefined, reply: Reply): void {
     this.#notifyOwnChanges(due);
     if (due === undefined) {

@@ -1,9 +1,9 @@
 // RENAME, RENAMENX and COPY between slots, without locks (PROTOCOL §16): read the versions of both
-// keys, write the destination in sync if it is unchanged, then delete the source if it is
+// keys, write the destination with `insync` if it is unchanged, then delete the source if it is
 // unchanged.
 //
 // Invariant: the source is deleted only at a version that the destination has received. So no write
-// to it is lost, one rename of it succeeds, and a failure never loses both keys.
+// to it is lost, at most one rename of it succeeds, and a failure never loses both keys.
 
 import { bytesEqual, emptyBytes } from "../../base/bytes.js";
 import { CacheError } from "../../model/cache-error.js";
@@ -101,7 +101,7 @@ class Move {
     return name === "rename" ? ok : 1;
   }
 
-  /** A later attempt may only replace its own value, or it would undo a pop, for example. */
+  /** A retry may overwrite only the value that it wrote earlier, or it could undo another write. */
   async #watchDestination(key: Uint8Array): Promise<Watched> {
     const { written } = this;
     const kind = written === undefined ? "marks" : "move-source";

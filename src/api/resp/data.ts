@@ -44,7 +44,7 @@ import type { Facts, NamespaceFacts } from "./namespace-facts.js";
 import { knowsOwnChanges, type Tracker, type Tracking } from "./push/tracking.js";
 import { relayStep } from "./relayed-steps.js";
 
-/** The parts of a client that matter here. */
+/** The client state that data commands need. */
 export type DataClient = Writer & {
   readonly version: RespVersion;
   readonly namespace: string;
@@ -58,7 +58,7 @@ export type DataClient = Writer & {
   readonly readYourWrites?: ReadYourWrites;
   /** The read mode outside transactions and scripts. Defaults to the namespace's mode. */
   readonly readMode?: ReadMode | undefined;
-  /** Whether it enabled replica reads: READONLY. */
+  /** Whether the client has enabled replica reads with READONLY. */
   readonly readsReplicas?: boolean;
   /**
    * Whether the client accesses the cluster's own items while an import's source is authoritative.
@@ -122,7 +122,7 @@ export type StepHow = {
   readonly defer?: SentRequest["defer"];
 };
 
-/** An error of the cluster, as opposed to an error reply that Redis would give, too. */
+/** A cluster error, as opposed to a command error that Redis would also return. */
 export type Rejection = ErrorReply & { readonly code: ErrorCode };
 
 export type StepResponse =
@@ -141,7 +141,7 @@ const noWatches: readonly Watched[] = [];
 const versionNeeded = 2;
 /** The cluster version from which collections may be so large that they are read in parts. */
 const partsSince = 3;
-/** Bytes of a step below cluster version 4, where it must fit into one message to another node. */
+/** The step size limit below cluster version 4, where a step must fit into one peer message. */
 const callBytesMax = limits.messageBytesMax - 128 * 1024;
 
 export class Data {
@@ -152,7 +152,7 @@ export class Data {
   }
 
   /**
-   * The error that sends a client to another node; undefined if the request is welcome here.
+   * Returns a MOVED error, or undefined if this node accepts the request.
    * @param isForReplicas whether replicas may serve the request
    */
   redirection(
@@ -279,7 +279,7 @@ export class Data {
         ? tracking.sends(tracker, namespace, keeps ? readBy(work) : undefined)
         : undefined;
     const slot = facts.slotOf(key);
-    // Only the step knows the keys that a script or an option names.
+    // Keys named by a script or an option are known only once the step has run.
     const written = isKept || tracker === undefined ? undefined : writtenBy(work);
     const sent = {
       client,
@@ -313,7 +313,7 @@ export class Data {
     for (const { length } of result.replies) sent.client.received?.(length);
     const mayPush = sent.tracker !== undefined || result.messages.length + result.events.length > 0;
     if (!mayPush) return this.#conclude(sent, response.fence, result);
-    // Push messages must follow the reply, which needs its place in the client's queue first.
+    // Push messages must follow the reply, whose queue position must be reserved first.
     return Promise.resolve().then(() => this.#conclude(sent, response.fence, result));
   }
 
@@ -330,7 +330,7 @@ export class Data {
     return denied ?? { isAborted, replies: replies.map(encodedReply) };
   }
 
-  /** Sends a request to the shard that it belongs to. */
+  /** Sends a request to the shard that owns its key. */
   ask(request: DataRequest, routing: Routing = {}): MaybeAsync<DataReply | CacheError> {
     const { cache, clock } = this.options;
     const options = {
@@ -444,7 +444,7 @@ export function onlyReply(response: StepResponse): Reply {
   return "kind" in response ? response : (response.replies[0] ?? null);
 }
 
-/** The rejection of a step of this many bytes; undefined if it may be sent. */
+/** Returns an error if a step of this size exceeds the limit. */
 export function tooLongForStep(bytes: number, clusterVersion: number): Rejection | undefined {
   const bytesMax = clusterVersion < longStepsSince ? callBytesMax : limits.longStepBytesMax;
   if (bytes <= bytesMax) return undefined;

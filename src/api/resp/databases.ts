@@ -43,9 +43,7 @@ export class Databases {
     this.#options = options;
   }
 
-  /**
-   * The namespace of a database, which may have none yet; undefined if there is no such database.
-   */
+  /** A database's namespace, which may not be created yet; undefined for an unknown database. */
   namespaceOf(database: number): string | undefined {
     if (database === 0) return defaultNamespaceName;
     const { namespaces, clusterVersion } = this.#options.node.state;
@@ -84,7 +82,7 @@ export class Databases {
     return [[0, defaultNamespaceName] as const, ...others].sort(([a], [b]) => a - b);
   }
 
-  /** The namespaces of all databases, including those that have had no item yet. */
+  /** The namespaces of all databases, including those that are not created yet. */
   namespaces(): string[] {
     const free = Array.from({ length: lastFree }, (_, at) => this.namespaceOf(at + 1) ?? []);
     return [...new Set([...this.all().map(([, name]) => name), ...free.flat()])];
@@ -133,7 +131,7 @@ export class Databases {
     });
   }
 
-  /** Whether it is the namespace of a database that has had no item yet. */
+  /** Whether the namespace belongs to a database that has never been written to. */
   isUnused(namespace: string): boolean {
     const database = numberInName(namespace);
     if (database === undefined || this.#options.node.state.namespaces.has(namespace)) return false;
@@ -152,7 +150,7 @@ export class Databases {
   #create(name: string): Promise<boolean> {
     const config = this.#firstConfig(name);
     return new Promise((resolve) => {
-      // Another node may have been faster.
+      // Another node may have created it first.
       this.#options.admin.change(
         { kind: "create-namespace", name, config },
         this.#terms(),
@@ -167,7 +165,7 @@ export class Databases {
     const { namespaces, clusterVersion } = this.#options.node.state;
     const first = namespaces.get(defaultNamespaceName)?.config;
     const defaults = newNamespaceConfigAt(clusterVersion);
-    // In Redis these settings are the server's.
+    // In Redis these settings are server-wide.
     const { keyspaceEvents, eviction } = first ?? defaults;
     const redisDb = numberInName(name) ?? 0;
     const maxBytesPct = clusterVersion >= grantsSince ? 100 : partPct;

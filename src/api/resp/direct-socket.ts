@@ -20,7 +20,7 @@ class DirectSocket implements Wire, WriteTarget {
   readonly #socket: Socket;
   readonly #descriptor: number;
   readonly #deferred: DeferredWrites;
-  /** Whether the socket has anything to do that a reply must not overtake. */
+  /** Whether the socket has queued writes, which a direct write must not overtake. */
   #isBusy = false;
   destroyed = false;
 

@@ -53,7 +53,7 @@ export type KeyspaceOptions = {
   readonly statistics: Pick<NamespaceStatistics, "ask">;
 };
 
-/** Up to this many items, a count checks each item and excludes dead ones. */
+/** Up to this many items, a count checks each item and excludes expired or invalidated ones. */
 const countedMax = 10_000;
 /** The timeout for nodes to report their sizes. Unresponsive nodes are omitted. */
 const sizesMsMax = 100;
@@ -136,7 +136,7 @@ export class Keyspace {
     return keys;
   }
 
-  /** The number of keys. Large numbers may include some that are dead. */
+  /** The number of keys. Large counts may include expired or invalidated items. */
   async count(client: DataClient): Promise<number | CacheError> {
     const { namespace } = client;
     if (this.#options.databases.isUnused(namespace)) return 0;
@@ -151,7 +151,7 @@ export class Keyspace {
     return keys instanceof CacheError ? keys : keys.length;
   }
 
-  /** Cluster-wide item counts by namespace, which may include dead items. */
+  /** Cluster-wide item counts by namespace, which may include expired or invalidated items. */
   async sizes(): Promise<ReadonlyMap<string, number>> {
     const rows = await this.#sums("", after(this.#options.clock.now(), sizesMsMax));
     if (rows instanceof CacheError) return new Map();
@@ -211,7 +211,7 @@ export class Keyspace {
     return after(this.#options.clock.now(), limits.defaultDeadlineMs);
   }
 
-  /** Items of the namespace in the shards that this node leads. */
+  /** Counts the namespace's items in this node's primary shards. */
   #here(namespace: string): number {
     let items = 0;
     for (const { store, replica } of this.#options.node.copies()) {

@@ -90,7 +90,7 @@ type Kind = "cluster" | "proxy";
 
 /** The idle time after which a keepalive probe is sent. */
 const keepAliveMs = 60_000;
-/** Open files that are left to the node and to its other listeners. */
+/** File descriptors reserved for the rest of the node. */
 const otherFiles = 2048;
 
 export class RedisListener {
@@ -105,9 +105,7 @@ export class RedisListener {
   readonly #deferred = new DeferredWrites();
   readonly #shared: SharedParts;
   readonly #connections = { accepted: 0, rejected: 0 };
-  /**
-   * A different first ID for each node: over the proxy port, clients of all nodes are in one list.
-   */
+  /** Starts at a random value, since CLIENT LIST on the proxy port merges all nodes' clients. */
   #lastId: number;
   #isClosing = false;
 
@@ -170,7 +168,8 @@ export class RedisListener {
 
   /**
    * Ends all connections. Every request that has started gets its reply first, so a client may
-   * resend the others. Busy clients have some time, in which they are redirected to other nodes.
+   * resend the others. Active clients get a grace period, in which they are redirected to other
+   * nodes.
    */
   async close(): Promise<void> {
     this.#isClosing = true;
@@ -205,7 +204,7 @@ export class RedisListener {
     return this.#services;
   }
 
-  /** The requests of the last hour that Redis might have accepted, by reason, on all nodes. */
+  /** Cluster-wide counts by reason of last hour's rejections that Redis might have accepted. */
   async rejections(): Promise<Record<string, number>> {
     const rows = await this.#peers.rows({ of: "rejection", names: [], viewer: undefined });
     return Object.fromEntries(rows.map(({ name, count }) => [textOf(name), count]));
@@ -228,8 +227,8 @@ export class RedisListener {
   }
 
   /**
-   * Serves a client of another listener, which supplies RESP requests and receives the replies. A
-   * string is the error with which it is rejected.
+   * Serves a client of another listener, which supplies RESP requests and receives the replies.
+   * Returns the error text if the client is rejected.
    */
   open(wire: Wire, localAddress: string, visitor: Visitor): Connection | string {
     if (this.#isClosing) return "LOADING this node is stopping";
@@ -421,7 +420,10 @@ export class RedisListener {
     }
   }
 
-  /** A message of cluster version 3 or lower. Only a keyspace notification names its database. */
+  /**
+   * Infers the namespace of a message from cluster version 3 or lower. Only a keyspace notification
+   * names its database.
+   */
   #withNamespace(published: Omit<Published, "namespace">): Published {
     const database = /^__key(?:space|event)@(\d+)__:/.exec(textOf(published.channel))?.[1];
     const { databases } = this.#services;
@@ -461,5 +463,5 @@ export class RedisListener {
 
 /** The time for busy clients to receive their last replies and move to another node. */
 const drainMs = 500;
-/** A client that has sent nothing for this many milliseconds is not busy. */
+/** A client that has sent nothing for this long counts as idle. */
 const quietMs = 15;

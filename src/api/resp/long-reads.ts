@@ -11,9 +11,9 @@ import { type ErrorReply, encodedBytes, errorReply, type Reply } from "../../res
 import { askForLess } from "../../resp/reply-writer.js";
 import { andThen, type MaybeAsync } from "./maybe-async.js";
 
-/** Elements in one part: a node returns them within a few milliseconds. */
+/** The elements per chunk, which a node can return within a few milliseconds. */
 const partMax = 2000;
-/** After this many changes it is read atomically, as a long operation. */
+/** After this many restarts, the collection is read atomically as a long operation. */
 const triesMax = 2;
 /** The limit on the total size of all parts, which are buffered for the client. */
 const bytesMax = limits.respLongReplyBytesMax;
@@ -24,7 +24,7 @@ type Part = {
   /** The element counts of the whole reply and of this part. */
   readonly total: number;
   readonly count: number;
-  /** Changes with the collection. */
+  /** A version marker, which changes whenever the collection does. */
   readonly mark: Uint8Array;
 };
 
@@ -66,7 +66,7 @@ function numberIn(bytes: Uint8Array): number {
   return value;
 }
 
-/** All parts from the first one on; undefined if the collection has changed. */
+/** Reads the remaining parts and joins them. Returns undefined if the collection has changed. */
 async function rest(
   first: Part,
   ask: (from: number) => MaybeAsync<Part | Reply>,

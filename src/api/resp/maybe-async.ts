@@ -33,7 +33,7 @@ export function inSequence<T>(
   return undefined;
 }
 
-/** Like `try` with `finally`, for a result that may come later. */
+/** Like `try` with `finally`, for a result that may be asynchronous. */
 export function withCleanup<T>(run: () => MaybeAsync<T>, cleanup: () => void): MaybeAsync<T> {
   let result: MaybeAsync<T> | undefined;
   try {

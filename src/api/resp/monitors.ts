@@ -12,7 +12,7 @@ type Completed = {
   readonly client: { readonly address: string };
 };
 
-/** Escaping more would delay other clients. */
+/** Longer lines are truncated, since escaping them would delay other clients. */
 const lineBytesMax = 64 * 1024;
 const escapes: Readonly<Record<string, string>> = {
   "\n": "n",

@@ -16,7 +16,7 @@ export type Facts = {
   readonly config: NamespaceConfig;
   readonly clusterVersion: ClusterVersion;
   readonly slotOf: SlotOf;
-  /** The hash tag before the keys of a single-slot namespace. */
+  /** The hash tag prefixed to the keys of a single-slot namespace. */
   readonly tag: Uint8Array | undefined;
   /** Whether the source server of an import runs its commands. */
   readonly isRelayed: boolean;
@@ -68,7 +68,7 @@ export class NamespaceFacts {
     if (state !== this.#state) this.#known.clear();
     this.#state = state;
     this.#last = this.#known.get(name) ?? this.#compute(name, state);
-    // Clients of the HTTP API may name anything.
+    // Do not cache unknown names, since HTTP clients can send arbitrary ones.
     if (state.namespaces.has(name)) this.#known.set(name, this.#last);
     return this.#last;
   }

@@ -37,7 +37,7 @@ export type NodeInfoOptions = {
     readonly awaitedStreams: number;
     /** Clients that watch keys. */
     readonly watching: number;
-    /** Connections so far. */
+    /** The total number of connections accepted and rejected. */
     readonly accepted: number;
     readonly rejected: number;
     readonly bytesIn: number;
@@ -57,7 +57,7 @@ export type NodeInfoOptions = {
 type Facts = ReturnType<NodeInfoOptions["facts"]>;
 type Fields = Record<string, string | number>;
 
-/** Counts that CONFIG RESETSTAT restarts. */
+/** The counters that CONFIG RESETSTAT resets. */
 const counted = [
   "hits",
   "misses",
@@ -100,7 +100,7 @@ export class NodeInfo {
    * Formats the requested sections, or Redis's default sections if none is specified.
    * @param items cluster-wide item counts by namespace, for standalone clients; undefined for
    * cluster clients, which query each node
-   * @param ofDatabase fields that are otherwise in the client's database
+   * @param ofDatabase field values specific to the client's database
    * @param isShown whether the client may see the size of a namespace
    */
   text(

@@ -69,7 +69,7 @@ const peerResponse = message(
   struct({
     /** "host:port" of the cluster port; empty means none. */
     address: text(),
-    /** Subscribers that got the message. */
+    /** The number of subscribers that received the message. */
     receivers: counter(),
   }),
 );
@@ -79,7 +79,7 @@ const rowsFields = struct({
   of: word(["channel", "pattern", "shard", "client", "rejection"]),
   /** Empty means all. */
   names: list(bytes),
-  /** Only connections that this user may see count; absent means all. */
+  /** Restricts the result to the connections that this user may see; absent means all. */
   viewer: since(4, optional(struct({ user: text(), namespaces: list(text()) })), undefined),
 });
 const rowsRequest = message(rowsFields);
@@ -109,8 +109,8 @@ const roundMs = 1000;
 /** How long a client waits for a node's address. Many clients time out after a second. */
 const addressWaitMs = 200;
 /**
- * How long a lost node counts as dead. After that, the cluster would have replaced it: if it still
- * leads shards, only this node cannot reach it.
+ * How long a disconnected node is presumed dead. By then it would have been failed over, so if it
+ * is still a primary, only this node cannot reach it.
  */
 const missedMs = 3000;
 /** The interval between checks for lost nodes, unless a client triggers a check. */
@@ -129,13 +129,13 @@ export class Peers {
   /** When the connection to each node was lost. */
   readonly #lostAt = new Map<NodeId, Instant>();
   /**
-   * Nodes that are connected, but let a request time out. They are not awaited until they respond
-   * again: a machine without power would hold up every message.
+   * Connected nodes whose last request timed out. They are not awaited until they respond again,
+   * since a powered-off machine would delay every message.
    */
   readonly #silent = new Set<NodeId>();
   #requestedAt: Instant = longAgo;
   #checkedAt: Instant = longAgo;
-  /** A map whose nodes have all announced their addresses. */
+  /** The last map for which all primaries' addresses were known. */
   #lastMap: ShardMap | undefined;
 
   constructor(options: PeersOptions) {
@@ -157,7 +157,7 @@ export class Peers {
 
   /**
    * The cluster port of a node, "host:port"; undefined if it has none, has not announced it yet, or
-   * was just lost. Its clients then stay here, and wait here for the next owner.
+   * has just disconnected. Requests for its slots are then proxied by this node.
    */
   addressOf(node: NodeId): string | undefined {
     if (node === this.#options.self) return this.#options.address() || undefined;
@@ -168,7 +168,7 @@ export class Peers {
     return this.#options.isConnected(node);
   }
 
-  /** The nodes that were just lost, and whose clients therefore stay here. */
+  /** The recently disconnected nodes, to which clients are not redirected. */
   missed(): NodeId[] {
     return [...this.#lostAt.keys()].filter((node) => this.#isMissed(node));
   }
@@ -203,7 +203,7 @@ export class Peers {
     this.#ask({ kind: "address" }, unknown).catch(() => undefined);
   }
 
-  /** Resolves once all primaries' addresses are known, or some time has passed. */
+  /** Resolves once all primaries' addresses are known, or after a short timeout. */
   async awaitAddresses(): Promise<void> {
     const unknown = this.#unknown();
     if (unknown.length > 0) await this.#ask({ kind: "address" }, unknown, addressWaitMs);
@@ -293,7 +293,7 @@ export class Peers {
     return present.map(({ id }) => id).filter((id) => id !== this.#options.self);
   }
 
-  /** Nodes that lead shards and whose current process has not announced its address. */
+  /** Primaries whose current incarnation has not announced its address. */
   #unknown(): NodeId[] {
     const { nodes, shards } = this.#options.map();
     const leading = new Set(shards.map(({ primary }) => primary?.node));

@@ -63,7 +63,7 @@ const declared: readonly (readonly [CommandPermission, commands: string])[] = [
   [{ scope: "cluster", action: "operate" }, "script|flush"],
 ];
 
-/** The permissions of all commands but those on items, which follow from their `writes` flag. */
+/** The permissions of non-data commands. Those of data commands follow from their `writes` flag. */
 export const commandPermissions: ReadonlyMap<string, CommandPermission> = new Map(
   declared.flatMap(([permission, names]) => names.split(/\s+/).map((name) => [name, permission])),
 );

@@ -23,10 +23,7 @@ const always = { kind: "none" } as const;
 /** The cluster version that introduced steps. */
 const stepsSince = 2;
 
-/**
- * Runs a command as a native request. Returns undefined if it needs a step, and nothing has
- * happened.
- */
+/** Runs a command as a native request. Returns undefined, without effect, if it needs a step. */
 export function runNative(
   client: Client,
   command: ItemCommand,
@@ -60,7 +57,7 @@ export function runNative(
 }
 
 /**
- * A native delete has no identity and may be applied twice, so it is used only where steps are
+ * A native delete has no request id and may be applied twice, so it is used only where steps are
  * unavailable.
  */
 export function isNativeDelete({ operation }: ItemCommand, facts: Facts): boolean {
@@ -107,7 +104,7 @@ function increment(namespace: string, key: Uint8Array, by: bigint): DataRequest 
 }
 
 /**
- * The plain request of a command; undefined if it needs a step.
+ * The native request of a command; undefined if it needs a step.
  * @throws {CommandError} when the arguments are malformed
  */
 function plainRequest(
@@ -149,10 +146,10 @@ function plainRequest(
   }
 }
 
-/** The reply to a plain request; undefined if it needs a step. */
+/** The reply to a native request; undefined if it needs a step. */
 function plainReply(reply: DataReply | CacheError): Reply | undefined {
   if (reply instanceof CacheError) {
-    // A large number, or no number at all.
+    // The value is outside the native range or not numeric; a step handles both as Redis does.
     return reply.code === "NOT_AN_INTEGER" ? undefined : errorOf(reply);
   }
   switch (reply.kind) {

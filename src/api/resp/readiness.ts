@@ -12,14 +12,14 @@ type Node = Pick<NodeDriver, "holdsLease" | "leaving" | "self" | "state">;
 /** After READONLY, a client is served stale reads without a lease. */
 type Connected = { readonly readsReplicas?: boolean; end(): void };
 
-/** A longer gap between ticks is a stall, after which the lease needs time to return. */
+/** A longer gap between ticks is a stall, after which the lease needs time to be renewed. */
 const tickMsMax = 1000;
 
 export class Readiness {
   readonly #node: Node;
   readonly #clients: ReadonlyMap<number, Connected>;
   #tickedAt: Instant | undefined;
-  /** Time without a lease, since that began or the connections were last closed. */
+  /** The time since the lease was lost, or since the connections were last closed. */
   #unleasedMs = 0;
   #hasServed = false;
   #isDown = false;
@@ -29,7 +29,7 @@ export class Readiness {
     this.#clients = clients;
   }
 
-  /** The reply to PING; undefined = PONG. Clients retry after LOADING, rather than failing. */
+  /** The error for PING, or undefined if ready. It uses LOADING, on which clients retry. */
   error(port: "cluster" | "proxy", readsReplicas = false): ErrorReply | undefined {
     if (this.#isDown && !(readsReplicas && this.#hasServed))
       return errorReply("LOADING this node has no lease from the cluster");

@@ -55,7 +55,7 @@ export class Rejections {
     });
   }
 
-  /** The counts of the last hour that are above 0. */
+  /** The non-zero counts of the last hour. */
   recent(): [RejectionReason, number][] {
     const from = this.#minute() - minutesRetained;
     return [...this.#counts].flatMap(([reason, minutes]): [RejectionReason, number][] => {

@@ -70,7 +70,7 @@ export function traceOf(script: Script, response: Uint8Array, version: RespVersi
     const error = bytesOf(textOf(response).replaceAll(sha, script.sha));
     return { reply: error, messages: [], calls: [] };
   }
-  // The script can reach the trace, so its shape is checked.
+  // The script can modify the trace, so its shape is checked.
   const calls = (repliesIn(trace) ?? []).map((call) =>
     (repliesIn(call) ?? []).map(parseReply).filter((one) => one instanceof Uint8Array),
   );

@@ -11,7 +11,7 @@ export type Due = {
   reply: Reply | undefined;
   /** Bytes of the running request, and then of its reply. */
   bytes: number;
-  /** The client wants no reply: CLIENT REPLY. */
+  /** Whether CLIENT REPLY has suppressed the reply. */
   readonly isUnwanted: boolean;
   /** The client's protocol version at the time of the request. */
   readonly version: RespVersion;
@@ -52,7 +52,7 @@ export class RepliesDue {
     return this.#bytes;
   }
 
-  /** Whether no earlier request is still running, nor its reply waiting to be written. */
+  /** Whether the entry is at the head of the queue. */
   isFirst(due: Due): boolean {
     return this.#all[0] === due;
   }
@@ -155,7 +155,7 @@ export class RepliesDue {
     return this.#all.find(({ reply }) => reply === undefined);
   }
 
-  /** Drops what {@link write} would write. */
+  /** Drops the ready replies at the head of the queue. */
   discard(): void {
     const pending = this.#all.findIndex(({ reply }) => reply === undefined);
     const ready = this.#all.splice(0, pending < 0 ? this.#all.length : pending);

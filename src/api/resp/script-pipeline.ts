@@ -41,7 +41,7 @@ export function mayQueue(client: Client, command: Command, args: Args): boolean 
     );
   }
   if (isOneSlot) return true;
-  // A script without keys finds its slot by a first attempt.
+  // The slot of a script without keys is known only after a first attempt.
   const keys = keysOf(command, args);
   if (!keys[0]?.length) return false;
   return keys.length === 1 || new Set(keys.map(slotOf)).size === 1;

@@ -5,7 +5,7 @@ import { createHash } from "node:crypto";
 import { checkScript } from "../../redis/lua/run-script.js";
 import type { Peers } from "./peers.js";
 
-/** Scripts by their digest. The least recently used go first. */
+/** An LRU cache of scripts, keyed by digest. */
 class ScriptCache {
   readonly #scripts = new Map<string, Uint8Array>();
   readonly #max: { readonly count: number; readonly bytes: number };

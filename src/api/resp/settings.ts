@@ -84,7 +84,7 @@ type LiveSetting = {
   readonly write: (value: string, client: Client) => void | Promise<void>;
 };
 
-/** An integer of this node. */
+/** Creates a node-local integer setting. */
 function numberSetting<Name extends string>(
   holder: Record<Name, number>,
   name: Name,
@@ -102,7 +102,7 @@ function mayChangeEvents(client: Client, namespace: string): boolean {
   return client.may("write", namespace) || client.may("operate", namespace);
 }
 
-/** `notify-keyspace-events` is server-wide in Redis, so it changes all databases of the client. */
+/** `notify-keyspace-events` is server-wide in Redis, so it applies to all permitted databases. */
 const keyspaceEventsSetting: LiveSetting = {
   read: ({ services, namespace }) =>
     shownLetters(services.databases.configOf(namespace).keyspaceEvents),

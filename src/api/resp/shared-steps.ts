@@ -8,7 +8,7 @@ import type { Client } from "./client.js";
 import type { Facts } from "./namespace-facts.js";
 import type { SlotCommand } from "./slot-queues.js";
 
-/** Commands of one step, and their bytes: the primary serves no other client meanwhile. */
+/** Limits on a step's commands and bytes, since the primary serves no other client meanwhile. */
 const writesMax = 128;
 const readsMax = 512;
 const stepBytesMax = 256 * 1024;
@@ -17,7 +17,7 @@ const pipelinesSince = 3;
 /** Older primaries end a step of reads after a few kilobytes. */
 const readPipelinesSince = 5;
 
-/** Refusals that one command of a step may have caused. The step has had no effect. */
+/** Errors that a single command of a step may have caused. The step had no effect. */
 export const refusalsOfOne: ReadonlySet<ErrorCode | undefined> = new Set([
   "INVALID_ARGUMENT",
   "KEY_TOO_LARGE",
@@ -39,9 +39,9 @@ const collectionGroups: ReadonlySet<CommandGroup> = new Set([
 ]);
 
 /**
- * Whether a command on a local slot may share a step with its neighbours. A record has only the
- * last change of a key, so commands that invalidate keys may not, and neither may any where an
- * overwrite has another write concern than a first write.
+ * Whether a command on a local slot may share a step with adjacent commands. A record holds only a
+ * key's last change, which excludes commands that invalidate keys, and namespaces where overwrites
+ * and first writes have different write concerns.
  */
 export function mayJoin({ writes, waitMs, group }: ItemCommand, facts: Facts): boolean {
   if (writes !== true || waitMs !== undefined || !collectionGroups.has(group)) return false;
@@ -51,7 +51,7 @@ export function mayJoin({ writes, waitMs, group }: ItemCommand, facts: Facts): b
 
 /**
  * Whether a read need not keep its order relative to other reads: a replica, an origin's loader or
- * an import's source may serve it, or no step can carry several.
+ * an import's source may serve it, or the cluster version cannot batch reads.
  */
 export function isUnorderedRead({ command }: SlotCommand, client: Client, facts: Facts): boolean {
   if (isServedElsewhere(command, client, facts)) return true;

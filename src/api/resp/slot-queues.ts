@@ -1,5 +1,5 @@
-// Orders one connection's data commands (PROTOCOL §16). Those that find their slot busy queue up,
-// and then travel together. Hot path: bench:mix.
+// Orders one connection's data commands (PROTOCOL §16). Commands for a busy slot are queued, and
+// then sent together. Hot path: bench:mix.
 //
 // Invariant: a command starts only when no earlier one on its slot can be evaluated again. Requests
 // are retried independently, so that holds for reads too.
@@ -20,7 +20,7 @@ export type SlotCommand = {
   readonly isTracked: boolean;
   /** Whether its reply is merged with others, and so must be encoded. */
   readonly isPart: boolean;
-  /** The place of its request's reply; undefined means that the request is still being started. */
+  /** The request's reply queue entry; undefined while the request is being started. */
   due: Due | undefined;
   /** Receives the reply of a part. */
   resolve: ((reply: Reply) => void) | undefined;
@@ -28,9 +28,9 @@ export type SlotCommand = {
    * The maximum length of a step starting with this command, after one was rejected or cut short.
    */
   sharedMax: number | undefined;
-  /** Set once a run has failed to serve it: its number if it may have taken effect, or else 0. */
+  /** Set after a forwarded run failed: the request sequence if it may have been applied, else 0. */
   repeats: number | undefined;
-  /** For such a write, the time after which it is no longer worth starting. */
+  /** The retry deadline of such a write. */
   repeatUntil: number | undefined;
   /** Whether it keeps its place, but waits for {@link SlotQueues.resume}. */
   isPaused: boolean;
@@ -44,7 +44,7 @@ export type QueueHost = {
   start(queue: SlotCommand[]): Promise<unknown> | undefined;
   /** Whether the client has read enough replies for this command to start. */
   mayStart(next: SlotCommand): boolean;
-  /** A queue has become shorter, or a slot free. */
+  /** Called when a slot becomes free. */
   wake(): void;
   fail(error: unknown): void;
 };
@@ -54,7 +54,7 @@ const queuedMax = 1024;
 
 export class SlotQueues {
   readonly #host: QueueHost;
-  /** The busy slots. An empty Map is dropped, since an old one keeps its garbage alive. */
+  /** The busy slots. The Map is dropped when empty, since a long-lived one retains garbage. */
   #queues: Map<Slot, SlotCommand[]> | undefined;
   /** Busy slots with nothing in flight. */
   #unstarted: Slot[] = [];
@@ -88,21 +88,21 @@ export class SlotQueues {
     }
   }
 
-  /** Keeps a free slot busy until a request that is already running has ended. */
+  /** Marks a slot as busy until a running request completes. */
   hold(slot: Slot, request: Promise<unknown>, queue: SlotCommand[] = []): void {
     this.#queues ??= new Map();
     this.#queues.set(slot, queue);
     request.then(() => this.#advance(slot), this.#host.fail);
   }
 
-  /** Keeps a run's slots busy, without an object for each. */
+  /** Marks a run's slots as busy, without allocating per slot. */
   holdAll(commands: readonly { readonly slot: Slot }[]): void {
     this.#inRuns ??= new Uint8Array(slotCount / 8);
     const bits = this.#inRuns;
     for (const { slot } of commands) bits[slot >> 3] = (bits[slot >> 3] ?? 0) | (1 << (slot & 7));
   }
 
-  /** @param repeated commands of the run, which precede those that have queued up behind it */
+  /** @param repeated the run's commands to retry, ahead of those queued behind it */
   releaseAll(commands: readonly { readonly slot: Slot }[], repeated: SlotCommand[]): void {
     for (const one of repeated.reverse()) {
       const queue = this.#queues?.get(one.slot);

@@ -4,9 +4,9 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { allOf, type MaybeAsync } from "./maybe-async.js";
 
-/** The maximum number of slots of a round. */
+/** The maximum number of slots per round. */
 const slotsAtOnce = 256;
-/** The size of values on other nodes is unknown until some have arrived. */
+/** The first round of reads is smaller, since the size of remote values is not yet known. */
 const firstReadsMax = 64;
 const roundBytes = 2 * 1024 * 1024;
 

@@ -20,7 +20,7 @@ import { forSlots } from "./slot-rounds.js";
 /** The part of a command that concerns one slot. */
 export type Share = {
   readonly slot: Slot;
-  /** The share's first key. */
+  /** The first key in this slot. */
   readonly key: Uint8Array;
   /** The positions of its keys among the command's arguments. */
   readonly indexes: number[];
@@ -39,7 +39,7 @@ export function sharesOf(command: Described, args: Args, slotOf: SlotOf): Share[
   return [...shares.values()];
 }
 
-/** The command that runs in the slot of a share. */
+/** Builds the arguments of the subcommand for one slot. */
 export function commandOfShare({ keys }: ItemCommand, args: Args, { indexes }: Share): Args {
   const step = keys !== undefined && "first" in keys ? keys.step : 1;
   const own = [args[0] ?? emptyBytes];
@@ -47,7 +47,7 @@ export function commandOfShare({ keys }: ItemCommand, args: Args, { indexes }: S
   return own;
 }
 
-/** Runs a command's shares in rounds, in their order. @param run returns an encoded reply */
+/** Runs a command slot by slot, in rounds. @param run returns an encoded reply */
 export function runShares(
   command: ItemCommand,
   args: Args,
@@ -76,8 +76,8 @@ const dollar = 0x24;
 const newline = 0x0a;
 
 /**
- * Combines the shares' replies, or returns the first error among them.
- * @param replies the reply to each share's {@link commandOfShare}
+ * Combines the per-slot replies, or returns the first error among them.
+ * @param replies the reply to each slot's {@link commandOfShare}
  */
 export function joinShares(
   { spread }: ItemCommand,

@@ -49,7 +49,7 @@ function admitToTransaction(
   try {
     if (command.name !== "select") check(client, transaction.selected.namespace, command, args);
     else transaction.selected = client.services.databases.named(args[1], client.kind);
-    // Cluster clients look for a redirection here, and take an error of EXEC as final.
+    // Cluster clients expect a redirection at queue time, and treat an EXEC error as final.
     const [key] = client.kind === "cluster" ? keysOf(command, args) : [];
     const moved = key && client.services.data.redirection(client, key);
     transaction.failed ||= moved !== undefined;

@@ -13,7 +13,7 @@ import { isScript, noScript, type ScriptCall, scriptCallOf } from "./commands/sc
 import type { Database } from "./databases.js";
 import { commandOfShare, joinShares, sharesOf } from "./spread.js";
 
-/** A command, a script, or the share of a command in one slot. */
+/** A command, a script, or one slot's part of a multi-slot command. */
 export type Piece = {
   readonly command: Command;
   readonly args: Args;
@@ -49,7 +49,8 @@ export type TransactionPlan = {
 
 /**
  * Slots run in the order of their first commands, so that a job is stored before its id is queued.
- * A transaction of this many commands is a bulk load: its runs of one command are concurrent.
+ * A transaction of this many commands is a bulk load: consecutive calls of the same command run
+ * concurrently.
  */
 export const bulkCommandsMin = 64;
 
@@ -91,10 +92,10 @@ class Planner {
   readonly #open = new Map<number, SlotStep>();
   /** Independent commands, which run after the open steps. */
   readonly #deferred: Stage[] = [];
-  /** Whether a SCRIPT command will have changed the scripts that this node knows. */
+  /** Whether an earlier SCRIPT command in the transaction may change the script cache. */
   #areScriptsChanged = false;
   readonly #isBulk: boolean;
-  /** A script without keys may write it, and so runs in its slot. */
+  /** A watched key. A script without keys may write it, and so runs in its slot. */
   readonly #watched: WatchedKey | undefined;
   /** The last stage of steps, and the command that started it. */
   #last: { readonly steps: SlotStep[]; readonly by: Queued } | undefined;
@@ -110,7 +111,7 @@ class Planner {
     this.#slots = client.services.data.options.slots;
   }
 
-  /** Returns how to get the command's reply. */
+  /** Returns a getter for the command's reply. */
   add(queued: Queued): () => Reply {
     const { command, args, namespace } = queued;
     const position = ++this.#position;
@@ -149,7 +150,7 @@ class Planner {
     return this.#stages;
   }
 
-  /** A unit that neither earlier nor later commands belong to. */
+  /** Allocates a unit number that no other command shares. */
   #ownUnit(): number {
     this.#unit += 2;
     return this.#unit - 1;

@@ -44,17 +44,17 @@ const watchedApart =
   "CROSSSLOT Watched keys and the transaction's keys must be in one " +
   "slot; give them a common {tag}, or use a namespace with one_slot=true";
 
-/** Scripts that share one step. More would hold their node for too long. */
+/** The maximum scripts per step. More would block the node for too long. */
 const scriptsTogetherMax = 256;
 /** The cluster version from which a step may have several scripts. */
 const mixedSince = 3;
 /** From this cluster version on, a script's own error is a reply, and the script is undone. */
 const undoneSince = 4;
 
-/** The errors with the code ITEM_TOO_LARGE that concern one item, and not the size of a step. */
+/** Matches ITEM_TOO_LARGE errors about a single item rather than the size of a step. */
 const ofOneItem = /^ERR (?:value has|the item's footprint)/;
 
-/** Before `undoneSince`: errors of scripts that Redis would have run. Keep these fragments. */
+/** Before `undoneSince`: matches errors of scripts that Redis would have run. Do not reword. */
 const notInRedis = /^CROSSSLOT |has had no effect/;
 
 /**
@@ -197,7 +197,7 @@ class TransactionRun {
   readonly #watched: readonly WatchedKey[];
   readonly #guard: WatchGuard;
   readonly #keeps: boolean;
-  /** Whether any of its commands may have written by now. */
+  /** Whether any command of the transaction may have written so far. */
   #hasWritten = false;
   /** Rejections by namespace and slot, or by namespace alone if the slot is unknown. */
   #rejected: Map<string, Map<Slot | undefined, ErrorReply>> | undefined;
@@ -371,7 +371,7 @@ class TransactionRun {
     for (const slot of slots.length === 0 ? [undefined] : slots) rejected.set(slot, error);
   }
 
-  /** The rejection that keeps commands on these slots from running. @param slots empty means any */
+  /** The rejection that blocks commands on these slots. @param slots empty means any */
   #rejectionOf(namespace: string, slots: readonly Slot[]): ErrorReply | undefined {
     const rejected = this.#rejected?.get(namespace);
     if (rejected === undefined) return undefined;

@@ -1,7 +1,7 @@
 // The rules that make WATCH fail closed.
 //
 // Invariant: every write to a watched key is in an atomic operation (step) that checks the watched
-// keys. If that is impossible, or WATCH has failed, nothing of the transaction runs.
+// keys. If that is impossible, or WATCH has failed, no part of the transaction runs.
 
 import { keysOf } from "../../redis/commands/command.js";
 import { type Args, textOf } from "../../redis/types/args.js";
@@ -33,7 +33,7 @@ export function namesIn(watched: readonly WatchedKey[], namespace: string): Set<
   );
 }
 
-/** The reply of EXEC after a failed WATCH; undefined means none concerns the transaction. */
+/** The reply of EXEC after a failed WATCH; undefined if no failure affects the transaction. */
 export function failedWatchError(
   client: Client,
   queued: readonly Queued[],

@@ -15,7 +15,7 @@ import type { Data, DataClient, StepTurn } from "./data.js";
 /** The interval at which a blocked request is resent to the primary. */
 const turnMs = 30_000;
 const timedOut: Reply = { kind: "no-list" };
-/** The reply to a client that is unblocked, unless it has just found something. */
+/** The replies to an unblocked client, unless its command has just produced a result. */
 const endings = {
   timeout: timedOut,
   error: errorReply("UNBLOCKED client unblocked via CLIENT UNBLOCK"),

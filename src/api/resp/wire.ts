@@ -19,9 +19,7 @@ export type Wire = {
   /** Writes as much as possible synchronously, without buffering. Returns the bytes written. */
   writeNow?(bytes: Uint8Array, start: number, length: number): number;
   once(event: "close", listener: () => void): unknown;
-  /**
-   * An importer's wire gets only whole replies. Returns false when more should wait for `drain`.
-   */
+  /** Returns false if the caller should wait for `drain`. Importers get only complete replies. */
   write(bytes: Uint8Array): boolean;
   end(done: () => void): unknown;
   destroy(): unknown;
@@ -29,7 +27,7 @@ export type Wire = {
   resume(): unknown;
 };
 
-/** A client that its listener has authenticated. */
+/** A client that another listener (HTTP or import) has already authenticated. */
 export type Visitor = {
   readonly caller: Caller;
   /** The client's rate limit; undefined if unlimited. */
@@ -72,7 +70,9 @@ export function takeLeave(socket: Wire): void {
   socket.once("close", () => clearTimeout(cut));
 }
 
-/** The identity that the connection itself proves; undefined if it must authenticate. */
+/**
+ * Authenticates by client certificate, or anonymously if allowed; undefined if AUTH is required.
+ */
 export function callerOn(socket: Wire, guard: AccessGuard): Caller | undefined {
   try {
     const certificate = certificateOf(socket);

@@ -28,7 +28,7 @@ export function changeHandler<Request extends ChangeFields>(
   );
 }
 
-/** Responds to a request. A rejection may be thrown. */
+/** Replies with the result of `respond`, or with the error that it throws. */
 export function respondWith<Response>(reply: Reply<Response>, respond: () => Response): void {
   let response: Response;
   try {

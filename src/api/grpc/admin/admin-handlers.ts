@@ -70,7 +70,7 @@ export type AdminBackend = {
   readonly state: () => ControlState;
 };
 
-/** The operators' actions on the node itself, besides those on the cluster. */
+/** Adds node-local operations to the cluster-wide ones. */
 export type NodeBackend = AdminBackend & {
   readonly reload: () => ReloadReport;
   readonly inspector: ItemInspector;
@@ -171,7 +171,7 @@ function changeHandlers(context: CallContext, backend: AdminBackend): UntypedSer
   const change = <Request extends ChangeFields>(
     work: Parameters<typeof changeHandler<Request>>[1],
   ) => changeHandler<Request>(context, work);
-  /** A change that consists of one command. */
+  /** Creates the handler of a change that consists of one command. */
   function command<Request extends ChangeFields>(
     make: (request: Request) => Command,
   ): UntypedServiceImplementation[string] {
@@ -234,7 +234,7 @@ function changeHandlers(context: CallContext, backend: AdminBackend): UntypedSer
   };
 }
 
-/** Changes of voters. They concern the Raft group, not the control state. */
+/** Handlers for Raft membership changes, which do not modify the control state. */
 function voterHandlers(
   context: CallContext,
   { admin }: AdminBackend,

@@ -178,7 +178,7 @@ function lossMessage(loss: LossRecord): cache.v1.Loss.$Properties {
   };
 }
 
-/** @param self the node whose Raft core it is */
+/** @param self the responding node */
 export function raftStatusMessage(
   status: RaftStatus,
   self: string,

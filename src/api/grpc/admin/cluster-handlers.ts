@@ -23,7 +23,7 @@ export function clusterHandlers(
   context: CallContext,
   { admin, cluster, self }: Backend,
 ): UntypedServiceImplementation {
-  /** A request about the current control state. */
+  /** Creates a handler that reads the current control state. */
   const read = <Response>(respond: (state: ControlState) => Response) =>
     unary<unknown, Response>(context, (_request, deadline, reply) => {
       admin.read(deadline, (state, asOf) => {

@@ -1,4 +1,4 @@
-// AdminService handlers that show items: the description of one, and the export of a shard.
+// AdminService handlers that describe an item and export a shard.
 
 import type { UntypedServiceImplementation } from "@grpc/grpc-js";
 import type { cache } from "../../../gen/messages.js";

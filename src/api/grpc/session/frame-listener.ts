@@ -19,7 +19,7 @@ export type StreamHandler = (stream: FrameStream, caller: Caller) => void;
 export type FrameListenerOptions = {
   readonly guard: AccessGuard;
   /**
-   * Lets callers verify where their socket leads. Empty means that this node has not joined a
+   * Lets callers verify which cluster they reached. Empty means that this node has not joined a
    * cluster.
    */
   readonly clusterId: () => string;
@@ -47,7 +47,7 @@ export class FrameListener {
   }
 
   accept(socket: Socket): void {
-    // Node.js is not done with the socket before the read of its first bytes has returned.
+    // Node.js still uses the socket until its first read callback has returned.
     process.nextTick(() => this.#serve(takeOver(socket) ?? socket));
   }
 

@@ -34,13 +34,13 @@ export class HeldLeases {
     }
   }
 
-  /** Returns the lease of a reply that could not be delivered. */
+  /** Releases the lease of a reply that could not be delivered. */
   onUndelivered(request: DataRequest, executed: Executed): void {
     const lease = leaseOf(executed);
     if (request.kind === "load" && lease !== undefined) this.#releaseLease(request, lease);
   }
 
-  /** The client has disconnected: returns all its leases. */
+  /** Releases all leases. Call this when the client disconnects. */
   giveBack(): void {
     const held = [...this.#held.values()];
     this.#held.clear();

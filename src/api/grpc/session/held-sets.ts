@@ -16,14 +16,16 @@ export type HeldSetsParts = {
   readonly failed: (tag: number, error: CacheError, shard: ShardId) => void;
 };
 
-/** In place of a tag: this row has no waiter. */
+/** The sentinel tag of a row that has no waiter. */
 const nobody = -1;
 
 export class HeldSets implements Waiter {
   /** The number of sets that the client is still waiting for. */
   open = 0;
   readonly #parts: HeldSetsParts;
-  /** The columns, by ticket. A row stays until its shard has decided, even if its caller left. */
+  /**
+   * Parallel arrays, indexed by ticket. A row remains until its write completes, even if cancelled.
+   */
   readonly #tags: number[] = [];
   readonly #since: Instant[] = [];
   readonly #shards: (ShardFastPath | undefined)[] = [];
@@ -78,7 +80,7 @@ export class HeldSets implements Waiter {
     this.open = 0;
   }
 
-  /** Counts and removes a set, and returns its tag. */
+  /** Records a set's metrics, removes it, and returns its tag. */
   #complete(ticket: number, error: CacheError | undefined): number {
     this.#meters[ticket]?.add(this.#parts.now() - (this.#since[ticket] ?? longAgo), error?.code);
     const tag = this.#tags[ticket] ?? nobody;

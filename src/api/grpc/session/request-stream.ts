@@ -110,7 +110,7 @@ export class RequestStream {
   /** Unordered. A Map would create much garbage as operations are added and removed. */
   readonly #open: Open[] = [];
   readonly #held: HeldSets;
-  /** The bytes of unanswered large writes, by tag. */
+  /** The bytes of pending large writes, by tag. */
   readonly #large = new Map<number, number>();
   readonly #leases: HeldLeases;
   readonly #rateLimiter: RateLimiter | undefined;
@@ -221,7 +221,10 @@ export class RequestStream {
     if (isSpent) this.#yield();
   }
 
-  /** Until its response, a value is also in the log, a peer's queue and the backup's buffers. */
+  /**
+   * Whether pending large writes exceed their limit. Each value is also held in the log, a peer's
+   * queue and the backup's buffers.
+   */
   #isCongested(): boolean {
     if (this.#large.size === 0) return false;
     let bytes = 0;
@@ -288,7 +291,7 @@ export class RequestStream {
       this.#plain.end();
       const refusal = reported(this.#context, path, error);
       this.#refuse(tag, refusal);
-      // The client opens another stream, with the credentials that it has by now.
+      // The client reconnects with its current credentials.
       if (refusal.code === "UNAUTHENTICATED") this.finish();
     }
   }
@@ -373,7 +376,7 @@ export class RequestStream {
     shard.awaitReplicas(item, deadline, this.#held, this.#held.add(tag, shard, sets, now));
   }
 
-  /** Operations that the client waits for. */
+  /** The number of operations that await a response. */
   #unanswered(): number {
     return this.#open.length + this.#held.open;
   }
@@ -552,7 +555,7 @@ export class RequestStream {
     if (!this.#reading) this.#out.sendSoon();
   }
 
-  /** The caller has left. The tag is free again, even if the operation is still running. */
+  /** Cancels an operation. Its tag is freed even if the operation is still running. */
   #cancel(tag: number): void {
     const open = this.#open.find((one) => one.tag === tag);
     if (open !== undefined) this.#close(open);

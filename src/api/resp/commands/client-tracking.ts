@@ -123,7 +123,7 @@ async function begin(client: Client, options: TrackingOptions): Promise<Reply> {
     forget: (changed) => {
       const { redirect } = tracker;
       const recipient = redirect === 0 ? client : clients.get(redirect);
-      // If the two have different users by now, the recipient must drop everything, but see no key.
+      // If their users now differ, send a full invalidation, which reveals no keys.
       const keys = recipient !== undefined && mayControl(client, recipient) ? changed : null;
       if (recipient === undefined) {
         // RESP2 has no message for this.

@@ -1,4 +1,4 @@
-// COMMAND, by which cluster clients learn how to route each command.
+// COMMAND, which provides the metadata that cluster clients use to route commands.
 
 import { emptyBytes } from "../../../base/bytes.js";
 import { matchesGlob } from "../../../model/glob.js";
@@ -44,7 +44,7 @@ const channelRanges: Readonly<Record<string, typeof noKeys>> = {
   sunsubscribe: { first: 1, last: -1, step: 1 },
 };
 
-/** The flags that decide where clients send a command, and whether they may repeat it. */
+/** The flags that decide where clients send a command, and whether they may retry it. */
 function flagsOf(command: Command): Reply[] {
   const { keys, name, group, parts, writes = false } = command;
   const isData = !isClientCommand(command);

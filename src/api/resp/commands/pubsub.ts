@@ -62,7 +62,7 @@ function pushCommand(pushes: Pushes): Pick<ClientCommand, "serve" | "pushes" | "
 function subscribeCommand(kind: ChannelKind): ReturnType<typeof pushCommand> {
   const row = pushCommand(follow(kind));
   const serveLater = async (client: Client, args: Args): Promise<Reply> => {
-    // Let the empty reply take its place in the output first, so that later pushes queue behind it.
+    // Reserve the empty reply's position first, so that later pushes queue behind it.
     await Promise.resolve();
     row.serve(client, args);
     await client.services.pubsub.remote.propagated();

@@ -22,7 +22,7 @@ import { andThen, type MaybeAsync } from "../maybe-async.js";
 const none = emptyBytes;
 const get = utf8("GET");
 const [minus, newline] = [0x2d, 0x0a];
-/** Keys of other slots that a script may read. */
+/** The maximum number of keys in other slots that a script may read. */
 const borrowedMax = 4;
 export const noScript = "NOSCRIPT No matching script. Please use EVAL.";
 
@@ -35,7 +35,7 @@ export type ScriptCall = {
   readonly isRead: boolean;
 };
 
-/** A script that a client sends. @throws {CacheError} when it is too long */
+/** Validates a script's size. @throws {CacheError} if it is too long */
 function sourceIn(arg: Uint8Array = none): Uint8Array {
   if (arg.length <= limits.respScriptBytesMax) return arg;
   throw unsupported(`ERR the script exceeds the limit of ${limits.respScriptBytesMax} bytes`);

@@ -18,7 +18,7 @@ export function redisPolicyOf({ eviction }: NamespaceConfig): string {
   return [...policies].find(([, policy]) => policy === eviction)?.[0] ?? "allkeys-lfu";
 }
 
-/** The policy that a value of CONFIG SET selects for a namespace, or why it cannot. */
+/** Resolves a CONFIG SET value to the namespace's eviction policy, or to an error message. */
 export function chosenPolicy(
   value: string,
   name: string,

@@ -20,7 +20,7 @@ export class OwnChanges {
   #last = 0;
   #waiting: { readonly name: string; readonly write: number; readonly notify: () => void }[] = [];
 
-  /** Whether the client has never written. */
+  /** Whether no write is in flight or recorded. */
   get isEmpty(): boolean {
     return this.#records.size + this.#writes.size === 0;
   }

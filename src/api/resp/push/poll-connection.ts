@@ -29,9 +29,9 @@ export class PollConnection implements NearConnection {
   /** The shards that the node served in its last response. */
   #served = new Set<ShardId>();
   #following = 0;
-  /** The latest probe that no poll has carried yet; 0 means none. */
+  /** The latest probe that has not been sent in a poll; 0 means none. */
   #probe = 0;
-  /** Only the response to this poll counts. */
+  /** The poll in flight. Responses to other polls are ignored. */
   #current: { readonly isLong: boolean } | undefined;
   #timer: Timer | undefined;
 

@@ -195,7 +195,7 @@ export class PubSub {
     return this.#peers.rows({ of: kind, names, viewer });
   }
 
-  /** A line for each client of all nodes that the viewer may see. */
+  /** The CLIENT LIST lines of all nodes, filtered for the viewer. */
   clients(viewer: Viewer | undefined): Promise<PeerRows> {
     return this.#peers.rows({ of: "client", names: [], viewer });
   }

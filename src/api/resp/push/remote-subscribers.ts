@@ -24,7 +24,7 @@ export const channelKinds = ["channel", "pattern", "shard"] as const;
 /** Channels, patterns and sharded channels have separate name spaces. */
 export type ChannelKind = (typeof channelKinds)[number];
 
-/** The subscribers of one name by their user; an empty user may read everything. */
+/** A name's subscriber counts by user. An empty user name has unrestricted access. */
 const counts = list(struct({ user: text(), count: counter() }));
 export type Counts = ValueOf<typeof counts>;
 

@@ -127,7 +127,8 @@ export class TrackingFeed {
     const isAged = now >= this.#allFreshUntil - stalenessMs + renewalMs;
     if (isAged || waiter !== undefined) this.#follower?.tick();
     else this.#follower?.reconcile();
-    // A caller that times out must also learn of the slots that were reported before its call.
+    // A caller that times out must also be notified of the slots that were reported before its
+    // call.
     const hasTimedOut = waiter !== undefined && waiter.until <= now;
     const before = this.#checkedAt;
     this.#checkedAt = now;

@@ -17,7 +17,7 @@ export type Tracker = {
   mode: TrackingMode;
   /** Only with `bcast`: key prefixes; empty means all. Names as in {@link textOf}. */
   prefixes: readonly string[];
-  /** Whether it is notified of changes in a namespace. */
+  /** Whether the client is notified of changes in a namespace. */
   follows(namespace: string): boolean;
   /** The ID of the client that is notified instead; 0 means this one. */
   redirect: number;
@@ -30,7 +30,7 @@ export type Tracker = {
   caching: boolean | undefined;
   /** Whether the client caches what its current command reads. */
   cachesReads: boolean;
-  /** Sends it an invalidation of keys; null means all keys. */
+  /** Sends the client an invalidation; null means all keys. */
   forget(keys: readonly Uint8Array[] | null): void;
 };
 
@@ -114,7 +114,7 @@ export class Tracking {
     if (this.#trackers.size > 0) await this.#feed.caughtUp();
   }
 
-  /** Resolves when the client is notified of all changes from now on, and of none before. */
+  /** Enables tracking. Once it resolves, the client is notified of all later changes only. */
   async begin(tracker: Tracker): Promise<void> {
     this.#feed.start();
     this.#beginning.add(tracker);
