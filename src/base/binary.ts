@@ -36,14 +36,11 @@ export class Writer {
   #isScratch: boolean;
   /** The target format version. Fields of later versions are omitted. */
   #version = 1;
-  /** A view of `#viewed`, made when a range is written into it. */
+  /** A view of `#viewed`, created when a range is written into it. */
   #view: DataView = emptyView;
   #viewed: Uint8Array | undefined = undefined;
 
-  /**
-   * @param room the minimum capacity in bytes, or memory to write into from `start` on, as long as
-   * it suffices
-   */
+  /** @param room the minimum capacity in bytes, or a buffer to fill from offset `start` */
   constructor(room: number | Uint8Array = 64, start = 0) {
     this.#isScratch = typeof room === "number" && room <= scratchBytes;
     if (typeof room !== "number") this.#bytes = room;
@@ -53,7 +50,7 @@ export class Writer {
     this.#length = start;
   }
 
-  /** Writes into this memory from `start` on, as long as it suffices. */
+  /** Resets the writer to fill this buffer from `start`. On overflow it allocates a new one. */
   open(room: Uint8Array, start: number): this {
     this.#isScratch = false;
     this.#bytes = room;
@@ -67,12 +64,12 @@ export class Writer {
     return this.#length - this.#start;
   }
 
-  /** Whether everything fitted into this memory, which the writer was given. */
+  /** Whether all output fitted into the caller-supplied buffer. */
   isIn(room: Uint8Array): boolean {
     return this.#bytes === room;
   }
 
-  /** Writes for readers of this version from here on. Default: the first. */
+  /** Sets the format version for subsequent writes. Default: 1. */
   at(version: number): this {
     this.#version = version;
     return this;
@@ -210,7 +207,7 @@ export class Writer {
     return this;
   }
 
-  /** Whether there is a value, then the value. */
+  /** A presence flag, then the value. */
   optional<T>(value: T | undefined, write: (writer: Writer, value: T) => void): this {
     this.bool(value !== undefined);
     if (value !== undefined) write(this, value);
@@ -275,12 +272,12 @@ export class Reader {
     this.#at = start;
   }
 
-  /** The version that the bytes were written for. */
+  /** The format version of the input. */
   get version(): number {
     return this.#version;
   }
 
-  /** Reads bytes for this version from here on. Default: the first. */
+  /** Sets the format version for subsequent reads. Default: 1. */
   at(version: number): this {
     this.#version = version;
     return this;
@@ -304,7 +301,7 @@ export class Reader {
     return this.#bytes.length - this.#at;
   }
 
-  /** The next byte, which stays unread; undefined at the end. */
+  /** Peeks at the next byte; undefined at the end. */
   get next(): number | undefined {
     return this.#bytes[this.#at];
   }

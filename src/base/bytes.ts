@@ -47,13 +47,13 @@ export function utf8In(bytes: Uint8Array, start: number, end: number): string {
 }
 
 /**
- * Decodes UTF-8 texts that mostly repeat, such as client ids. Known ones are found by their bytes,
- * without creating a new string.
+ * Decodes UTF-8 texts that mostly repeat, such as client ids. Cached strings are looked up by their
+ * bytes, without creating a new string.
  */
 export class InternedTexts {
   readonly #texts: string[] = new Array(256).fill("");
 
-  /** The text in `bytes`, `length` of them from `start` on. */
+  /** Decodes `length` bytes at offset `start`. */
   in(bytes: Uint8Array, start: number, length: number): string {
     const last = bytes[start + length - 1] ?? 0;
     const bucket = (length + (bytes[start] ?? 0) * 7 + last * 31) & 0xff;
@@ -65,7 +65,7 @@ export class InternedTexts {
   }
 }
 
-/** Whether the bytes from `start` on are this text, in ASCII. */
+/** Whether the bytes at `start` equal this ASCII string. */
 function isText(bytes: Uint8Array, start: number, text: string): boolean {
   for (let i = 0; i < text.length; i++) {
     const byte = bytes[start + i] ?? 0;
@@ -92,7 +92,7 @@ export function concatBytes(parts: readonly Uint8Array[]): Uint8Array {
   return joined;
 }
 
-/** Text with one character for each byte, as the key of a Map. */
+/** Decodes one character per byte, for use as a Map key. */
 export function byteText(bytes: Uint8Array): string {
   return byteTextIn(bytes, 0, bytes.length);
 }

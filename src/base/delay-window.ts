@@ -1,4 +1,4 @@
-// Limits the work that waits at a bottleneck to what passes it in about 200 ms. That keeps the
+// Limits the work queued at a bottleneck to about 200 ms of its throughput. That keeps the
 // bottleneck busy, and leaves the excess with the sender, where it can be dropped at no cost.
 
 import type { Duration } from "./time.js";
@@ -18,9 +18,9 @@ export class DelayWindow {
   }
 
   /**
-   * Adapts to `amount` of work that has passed.
-   * @param ahead how much was in flight before it when it was sent
-   * @param msMax the longest round trip to aim at, however slow the path seems
+   * Adjusts the window after `amount` of work has completed.
+   * @param ahead the amount already in flight when it was sent
+   * @param msMax the upper bound of the target round-trip time
    * @param ownMs the part of `tookMs` that the sender itself may have caused
    */
   passed(
@@ -30,12 +30,13 @@ export class DelayWindow {
     msMax: Duration,
     ownMs: Duration = 0,
   ): void {
-    // With so little in flight, the delay is the path's own, and a smaller window would not help.
+    // With so little in flight, the delay is not due to queueing, and a smaller window would not
+    // help.
     if (tookMs < this.#baseMs || ahead < this.#sizeMin) this.#baseMs = tookMs;
     const targetMs = Math.min(msMax, 1.5 * this.#baseMs + queueMs);
     const pathMs = tookMs - ownMs;
     if (pathMs > targetMs) {
-      // Little's law: all that was ahead has passed in this time.
+      // Little's law: throughput is `ahead / pathMs`.
       const fitting = (ahead * targetMs) / pathMs;
       this.size = Math.max(this.#sizeMin, Math.min(this.size, fitting));
     } else if (2 * pathMs <= this.#baseMs + targetMs) this.size += amount;

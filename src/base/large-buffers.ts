@@ -8,7 +8,7 @@ export const largeBufferBytes = 1024 * 1024;
 const headerBytes = 128 * 1024;
 const spareBytesMax = 36 * 1024 * 1024;
 
-/** A reference that the collector may clear, so that an idle process keeps nothing. */
+/** A weak reference, so that an idle process retains no buffers. */
 type Spare = { deref(): ArrayBuffer | undefined };
 
 export type LargeBufferHost = {
@@ -38,7 +38,7 @@ export function takeLargeBuffer(min: number): ArrayBuffer {
   return new ArrayBuffer(bytes);
 }
 
-/** Takes back a buffer that nothing refers to any more. Small ones are left to the collector. */
+/** Returns an unreferenced buffer to the pool. Small ones are left to the garbage collector. */
 export function releaseLargeBuffer(buffer: ArrayBufferLike): void {
   if (buffer.byteLength <= largeBufferBytes || !(buffer instanceof ArrayBuffer)) return;
   if (host === undefined) return;

@@ -37,8 +37,8 @@ export function latencyFrom(bucket: number): number {
 }
 
 /**
- * The latency in milliseconds that this share of the requests does not exceed, at the buckets'
- * resolution; undefined without requests.
+ * The latency in milliseconds at quantile `share`, interpolated within its bucket; undefined
+ * without samples.
  */
 export function latencyAt(share: number, counts: ArrayLike<number>): number | undefined {
   let total = 0;

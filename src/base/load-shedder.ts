@@ -1,6 +1,6 @@
 // Decides which queued requests to reject by how long they have waited. A first-in, first-out queue
 // under sustained overload serves every request just too late. A burst looks the same at first, so
-// nothing is shed until requests keep missing their deadlines in a queue that moves.
+// nothing is shed until requests keep missing their deadlines although the queue is advancing.
 
 import type { Duration } from "./time.js";
 

@@ -1,7 +1,7 @@
 // A queue of plain numbers, for data that every write adds and removes. Objects in a queue or Map
 // would move to the old generation and keep later garbage alive.
 
-/** An emptied queue keeps the memory for this many numbers. */
+/** An emptied queue retains capacity for at most this many numbers. */
 const retainedMax = 1024;
 
 /** First in, first out; numbers are also reachable by position. */

@@ -1,12 +1,12 @@
 // Removes passwords from user input, before a message quotes it. A mistyped URL is the one that
-// gets quoted, so nothing here relies on a URL parser, and in doubt more is hidden.
+// gets quoted, so nothing here relies on a URL parser, and ambiguous input is over-redacted.
 
 const mask = "***";
 /** Also matches with a missing colon or slash, or after a flag or field name. */
 const scheme = /^(?:--[\w-]+=|\w+:(?=[a-z]+:\/))?\s*[a-z][a-z0-9+.-]*(?::[/\\]+|;?\/\/+)/i;
 const secretParameter = /(pass(?:word|wd)?|pwd|secret|token|api[-_]?key)(\s*=).*/is;
 
-/** The text without the credentials of a URL. A user name is hidden too: alone it is a password. */
+/** Masks the credentials of a URL, including the user name, which may be a bare password. */
 export function redacted(text: string): string {
   const start = scheme.exec(text)?.[0] ?? "";
   const rest = text.slice(start.length);
@@ -36,8 +36,8 @@ export function redactedIn(message: string, input: unknown): string {
 }
 
 /**
- * The message without the passwords of a command line. Programs split their arguments and resolve
- * them as paths, so every part of a password is hidden, as are the credentials of any other URL.
+ * Masks command-line passwords in a message. Programs split their arguments and resolve them as
+ * paths, so every part of a password is hidden, as are the credentials of any other URL.
  */
 export function redactedArguments(message: string, args: readonly string[]): string {
   // "n1@host:port" names a voter.

@@ -1,6 +1,6 @@
 // A growable double-ended queue on a ring, with push and shift in constant time.
 
-/** A queue that has grown beyond this releases its memory. */
+/** A queue above this capacity shrinks when mostly empty. */
 const retainedMax = 4096;
 
 /** A queue whose elements can also be read by position. */

@@ -287,7 +287,7 @@ export type FieldCodec = {
   wrong(values: FieldValues): string | undefined;
 };
 
-/** The loops over the fields of a sparse struct. `bits` marks those with unusual values. */
+/** The loops over the fields of a sparse struct. `bits` marks those with non-default values. */
 export type SparseCodec = Pick<FieldCodec, "wrong"> & {
   bitsOf(values: FieldValues): number;
   write(writer: Writer, values: FieldValues, bits: number): void;
@@ -388,7 +388,7 @@ export function flags<const F extends Readonly<Record<string, number>>>(
   };
 }
 
-/** A field that mostly has its usual value; see {@link sparse}. */
+/** A field that usually has its default value; see {@link sparse}. */
 export type Rare<T> = Shape<T> & {
   readonly usual: T;
   /** The cluster version that introduced the field. */
@@ -396,14 +396,14 @@ export type Rare<T> = Shape<T> & {
 };
 type RareFields = Readonly<Record<string, AnyShape & { readonly introducedIn: number }>>;
 
-/** A field of {@link sparse} whose usual value takes no bytes. An empty list is a usual list. */
+/** A {@link sparse} field whose default value takes no bytes. An empty list counts as default. */
 export function rarely<S extends AnyShape>(shape: S, defaultValue: ValueOf<S>, introducedIn = 1) {
   return { ...shape, usual: defaultValue, introducedIn };
 }
 
 /** A struct whose fields usually have their default values. */
 export type Sparse<T> = Struct<T> & {
-  /** All fields with their usual values. */
+  /** All fields with their default values. */
   readonly usual: T;
   isUsual(value: T): boolean;
   /** Only the described fields of a larger object. */

@@ -5,7 +5,7 @@
 /** Adjacent entries. A part is never changed. */
 export type MapPart<K, V> = { readonly keys: readonly K[]; readonly values: readonly V[] };
 
-/** Remembers the results of a function for each part, so that it only runs for changed parts. */
+/** Memoizes a function per part, so that it only runs for changed parts. */
 export function ofPart<K, V, Result>(
   compute: (part: MapPart<K, V>) => Result,
 ): (part: MapPart<K, V>) => Result {
@@ -26,7 +26,7 @@ export function ofPart<K, V, Result>(
  */
 const partMax = 64;
 
-/** Texts are ordered by code unit, numbers by value. */
+/** Strings are ordered by code unit, numbers by value. */
 export class SortedMap<K extends string | number, V> implements ReadonlyMap<K, V> {
   readonly size: number;
   readonly #parts: readonly MapPart<K, V>[];

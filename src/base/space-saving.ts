@@ -1,5 +1,5 @@
 // Finds the heaviest items of a stream in bounded memory: Space-Saving (Metwally, Agrawal and El
-// Abbadi, ICDT 2005). An item is known by its 32-bit hash.
+// Abbadi, ICDT 2005). An item is identified by its 32-bit hash.
 
 export class SpaceSaving {
   readonly #hashes: Uint32Array;

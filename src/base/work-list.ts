@@ -1,14 +1,14 @@
 // A queue without duplicates. Unlike a Set that is filled and emptied thousands of times a second,
 // it leaves no garbage behind.
 
-/** An item of a {@link WorkList}. Only the list changes the mark. */
+/** An item of a {@link WorkList}. Only the list changes the flag. */
 export type Listable = { isListed: boolean };
 
 export class WorkList<T extends Listable> {
   readonly #items: (T | undefined)[] = [];
   #length = 0;
 
-  /** The number of items, including those deleted before their turn. */
+  /** The number of items, including deleted ones that `run` has not yet skipped. */
   get length(): number {
     return this.#length;
   }

@@ -45,7 +45,7 @@ export type ApplyContext = {
 };
 
 // tidy: flat table, one row per record kind
-/** Applies a record. On a replica that is still being filled, the affected item may be missing. */
+/** Applies a record. On a replica that is still catching up, the affected item may be missing. */
 export function applyRecord(state: ShardState, record: DataRecord, context: ApplyContext): void {
   const { sequence } = context;
   // ⚑ record-follows-deferred
@@ -374,7 +374,7 @@ function applyTouch(state: ShardState, record: TouchRecord, context: ApplyContex
   if (item !== none) state.touch(state.ownerOf(item), item, record.expiresAt);
 }
 
-/** The item that a record names, unless this replica has freed it already. */
+/** Finds the item that a record refers to; `none` if this replica has already freed it. */
 function presentItem(state: ShardState, id: NamespaceId, key: Uint8Array): Handle {
   const namespace = state.used(id);
   return namespace === undefined ? none : state.find(namespace, key);

@@ -19,8 +19,8 @@ import type { WaitingItems } from "./waiting-items.js";
 
 export type CacheEngineOptions = {
   /**
-   * Limits of every store's tables. They decide which records a primary logs and what a replica
-   * remembers, so they must be equal on all nodes. The defaults are in model/limits.
+   * Limits of every store's tables. They determine which records a primary logs and what a replica
+   * retains, so they must be equal on all nodes. The defaults are in model/limits.
    */
   readonly limits?: Partial<CacheLimits>;
   /** The source and the limit of the items' memory. */
@@ -35,7 +35,7 @@ const movedPerStep = 256;
 /** The position of an empty store, whose only record is its config. */
 const afterConfig = { now: 1 as ShardTime, last: 1 as Sequence };
 
-/** An engine without any store. */
+/** Creates an engine with no stores. */
 export function createCacheEngine(options: CacheEngineOptions = {}): CacheEngine {
   const limits = { ...defaultCacheLimits, ...options.limits };
   const memory = new NodeMemory(options.memory ?? {});
@@ -158,8 +158,8 @@ function storeOf(stores: Stores, shard: ShardId): CacheShardStore {
 }
 
 /**
- * The most that writes may add to an overdraft. Unevictable data cannot be reclaimed, so it must
- * fit into the memory of the node's replicas, wherever their primaries are. Replicas not yet loaded
+ * The maximum write headroom of an overdraft. Unevictable data cannot be reclaimed, so it must fit
+ * into the memory of the node's replicas, wherever their primaries are. Replicas not yet loaded
  * from disk may hold all the rest of the namespace.
  */
 function spareOf(stores: Stores, id: NamespaceId, areReplicasAwaited: boolean): Amount {

@@ -30,7 +30,7 @@ export type DedupeLimits = {
 
 type Session = {
   readonly client: string;
-  /** Every number up to this one is acknowledged or forgotten. */
+  /** Every request number up to this one is acknowledged or discarded. */
   floor: number;
   /** The highest number seen. */
   highest: number;
@@ -45,13 +45,13 @@ type Session = {
   newer: Session | undefined;
 };
 
-/** The cluster version that introduced steps, whose results are remembered too. */
+/** The cluster version that introduced atomic operations, whose results are stored too. */
 const stepsSince = 2;
 
 const fresh: DedupeLookup = { kind: "new" };
 const expired: DedupeLookup = { kind: "expired" };
 
-/** The outcomes that one shard remembers. */
+/** The deduplication state of one shard. */
 export class DedupeTable {
   readonly #limits: DedupeLimits;
   readonly #sessions = new Map<string, Session>();
@@ -70,7 +70,7 @@ export class DedupeTable {
   lookup(identity: RequestIdentity): DedupeLookup {
     const { clientId, requestSeq, ackedUpTo } = identity;
     const session = this.#sessionOf(clientId);
-    // Most requests arrive in order and are new: no search.
+    // Most requests arrive in order and are new, so they skip the search.
     const mayBeKnown = session !== undefined && requestSeq <= session.highest;
     const row = mayBeKnown ? session.rows.find(requestSeq) : undefined;
     if (row !== undefined) return { kind: "known", row };
@@ -78,7 +78,7 @@ export class DedupeTable {
     return requestSeq <= Math.max(floor, ackedUpTo) ? expired : fresh;
   }
 
-  /** Whether {@link lookup} finds a request new. */
+  /** Whether {@link lookup} would classify the request as new. */
   isNew(identity: RequestIdentity): boolean {
     const session = this.#newest;
     const { clientId, requestSeq, ackedUpTo } = identity;
@@ -144,7 +144,7 @@ export class DedupeTable {
     this.#awaitedSince = undefined;
   }
 
-  /** The number of sessions and forgotten clients, for tests and invariants. */
+  /** The number of live and expired sessions, for tests and invariants. */
   get size(): { readonly sessions: number; readonly forgotten: number } {
     return { sessions: this.#sessions.size, forgotten: this.#forgotten.size };
   }
@@ -157,7 +157,7 @@ export class DedupeTable {
   }
 
   /**
-   * The outcomes of merged shards. A request that either may have forgotten counts as forgotten.
+   * Merges the tables of several shards. A request that any may have discarded counts as expired.
    * @param parts the source tables, each with its clock offset
    */
   static union(

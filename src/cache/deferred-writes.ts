@@ -1,6 +1,6 @@
 // The items of a large group record that are not stored yet (PROTOCOL §16). The record has taken
 // effect, and their memory is reserved. They are stored in slices, or when their key is looked up,
-// so no reader can tell the difference.
+// so the deferral is invisible to readers.
 
 import { groupSlice } from "../model/data-record.js";
 import type { NamespaceId } from "../model/ids.js";

@@ -12,9 +12,9 @@ import type { ShardState } from "./shard-state.js";
 import { encodeSharedTables } from "./tables-codec.js";
 
 /**
- * An unsigned 32-bit hash of tables and items, including those in their grace. It excludes what may
- * differ between replicas: usage and frequencies, remembered tags, what items were checked against,
- * write times, and dead items that are not freed yet.
+ * An unsigned 32-bit hash of tables and items, including those in their grace period. It excludes
+ * what may differ between replicas: usage and frequencies, retained tag stamps, cached invalidation
+ * checks, write times, and dead items that are not freed yet.
  */
 export function digestOf(state: ShardState, now: ShardTime): number {
   let sum = crc32c(encodeSharedTables(state));

@@ -15,7 +15,7 @@ const dirtyRow = struct({
   isGone: flag,
   /** Whether the key has since been invalidated. If so, the item is removed once it is clean. */
   isKilled: flag,
-  /** The expiry that it gets once it is clean; 0 means never. */
+  /** The expiry to apply once the item is clean; 0 means never. */
   expiresAt: double<ShardTime>(),
   /** The shard time of the oldest unflushed change. */
   since: double<ShardTime>(),
@@ -47,7 +47,9 @@ export class DirtyItems {
     for (const id of fenced) this.#fenced.add(id);
   }
 
-  /** The items of merged shards. A fence counts only if it was raised for the slots of all. */
+  /**
+   * Combines the items of merged shards. A namespace stays fenced only if every part has it fenced.
+   */
   static union(parts: readonly DirtyItems[]): DirtyItems {
     const all = parts.map((part) => part.tables());
     const namespaces = [...new Set(parts.flatMap((part) => part.namespaces))].map((id) => {
@@ -153,7 +155,7 @@ export class DirtyItems {
     return new DirtyItems({ namespaces: retained, fenced });
   }
 
-  /** In a canonical order. */
+  /** Returns the serializable state in canonical order. */
   tables(): DirtyTables {
     const ids = [...this.#namespaces.keys()].sort((a, b) => a - b);
     return {

@@ -3,7 +3,7 @@
 import { hash32, mix32 } from "../base/hash.js";
 import type { NamespaceId } from "../model/ids.js";
 
-/** The start value for the hashes of a namespace's keys. */
+/** The hash seed for a namespace's keys. */
 export function seedOf(namespace: NamespaceId): number {
   const low = namespace % 2 ** 32;
   return mix32(low ^ mix32((namespace - low) / 2 ** 32));

@@ -29,7 +29,7 @@ type Group = {
   readonly now: ShardTime;
 };
 
-/** Records that reach items only by looking up their keys. */
+/** Records that access items only by key. */
 const keyedKinds: ReadonlySet<DataRecord["kind"]> = new Set<DataRecord["kind"]>([
   "set",
   "delete",

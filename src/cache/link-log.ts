@@ -53,7 +53,7 @@ const blockBytes = 4096;
 const headerBytes = 12;
 /** The key of the floor that applies to every namespace. */
 const anyNamespace = "";
-/** Beyond this many namespaces, dropped entries count for all of them. */
+/** Beyond this many namespaces, dropped entries raise the floor of all namespaces. */
 const floorsMax = 1024;
 
 export class LinkLog implements LinkLogView {
@@ -98,7 +98,9 @@ export class LinkLog implements LinkLogView {
     return this.#blocks.at(this.#blocks.length - 1)?.newest ?? this.#floor;
   }
 
-  /** Applies a record. The record sets the size limit, so that all replicas drop the same. */
+  /**
+   * Applies a record. The record sets the size limit, so that all replicas drop the same entries.
+   */
   add(sequence: Sequence, record: LinkRecord): void {
     this.#push(sequence, namesMessage.encode(record));
     while (this.#bytes > record.retainedBytes) {

@@ -65,7 +65,9 @@ export class LoadLeases {
     this.#rows.clear();
   }
 
-  /** Applies a TIME record: drops leases that expired long ago, so that dead callers leave none. */
+  /**
+   * Applies a TIME record: drops leases that expired long ago, such as those of crashed callers.
+   */
   advance(now: ShardTime): void {
     for (const [hash, { until }] of this.#rows) {
       if (until + limits.loadLeaseMsMax > now) return;

@@ -33,7 +33,7 @@ export class MergeHistory {
   /** When the items up to `through` were written, by the first slot of their range. */
   readonly #writeTimes: Map<Slot, WriteTimes>;
 
-  /** @param before the history of the same items, whose write times stay */
+  /** @param before the history of the same items, whose write times are reused */
   constructor(tables: HistoryTables = noHistoryTables, before?: MergeHistory) {
     this.tables = tables;
     this.#writeTimes = before === undefined ? new Map() : before.#writeTimes;

@@ -18,7 +18,7 @@ type Idle = {
   readonly invalidations: number;
 };
 
-/** Shards with the same config share one object: most of a node's report consists of these. */
+/** Shards with the same config share one object: they make up most of a node's stats report. */
 const unusedStats = new WeakMap<ResolvedNamespace, NamespaceStats>();
 
 function statsOfUnused(view: ResolvedNamespace): NamespaceStats {
@@ -90,14 +90,14 @@ export class NamespaceTable {
     return this.#byName.get(name);
   }
 
-  /** All present configs, by id. */
+  /** All current configs, sorted by id. */
   views(): ResolvedNamespace[] {
     const views = Array.from(this.#idle.values(), ({ view }) => view);
     for (const used of this.#used.values()) if (used.droppedAt === 0) views.push(used.settings);
     return views.sort((a, b) => a.id - b.id);
   }
 
-  /** All present namespaces, by id. Unused ones are built only for the caller. */
+  /** All current namespaces, sorted by id. Unused ones are instantiated temporarily. */
   all(): Namespace[] {
     const all = Array.from(this.#idle.values(), (idle) => this.#build(idle));
     for (const used of this.#used.values()) if (used.droppedAt === 0) all.push(used);

@@ -88,7 +88,7 @@ export class Namespace {
    * invalidated ones, since a replica may have to undo the record and keep them.
    */
   droppedAt = 0 as Sequence;
-  /** The part of its share that the nodes' memory allows; see compat/allowances.ts. */
+  /** The fraction of its share that the nodes' memory allows; see compat/allowances.ts. */
   allowance = 1;
   /** The namespace's share, reduced by the allowance. */
   share: Amount;
@@ -103,7 +103,7 @@ export class Namespace {
   persistentBytes = 0;
   hotBytes = 0;
   readonly large = new LargeSizes();
-  /** Counters since the replica was opened. Present contents are counted separately. */
+  /** Counters since the replica was opened. Current contents are counted separately. */
   readonly counts: { -readonly [name in keyof NamespaceCounts]: number } = { ...noCounts };
   /** The recent load duration in ms, measured while this replica was primary; 0 if unknown. */
   loadMs = 0;
@@ -260,7 +260,7 @@ export class Namespace {
     return survives ? (0 as Sequence) : invalidation;
   }
 
-  /** A link's gap replaces lost invalidations of cached data, which a rate limit is not. */
+  /** A link gap stands in for lost cache invalidations, so it does not apply to rate limits. */
   #survivesGap(item: Handle): boolean {
     const items = this.#items;
     if (items.stamp(item) < this.stamps.lastFlush || items.isTagged(item)) return false;
@@ -269,7 +269,9 @@ export class Namespace {
     return isRateLimit(items.source, items.start, items.length);
   }
 
-  /** A lock is not cached data: removing it would admit a second holder while the first works. */
+  /**
+   * A lock is not cached data: removing it would admit a second holder while the first is active.
+   */
   #survivesFlush(item: Handle): boolean {
     const items = this.#items;
     if (this.evicts || items.expiresAt(item) === 0 || items.isTagged(item)) return false;
@@ -347,7 +349,7 @@ export class Namespace {
     this.sampler?.uncount(isHit);
   }
 
-  /** The largest footprint that an item may have here, or one with pages. */
+  /** The maximum footprint of an item, and the name of the limit that sets it. */
   itemBytesMax(isPaged = false): { readonly bytes: number; readonly limit: string } {
     const { maxBytes } = this.config;
     const maxItemBytes = isPaged ? 0 : this.config.maxItemBytes;
@@ -370,7 +372,9 @@ export class Namespace {
     return bytes <= (isShared ? maxBytes : share.bytes);
   }
 
-  /** Whether an item of this size is sure to fit, regardless of replacements and other writes. */
+  /**
+   * Whether an item of this size is guaranteed to fit, regardless of replacements and other writes.
+   */
   hasSpare(bytes: number): boolean {
     const { held, share, weight } = this.budget;
     if (this.waiting !== undefined || this.config.maxItems > 0) return false;

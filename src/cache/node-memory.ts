@@ -56,14 +56,14 @@ const tagsFraction = 1 / 16;
 /** The approximate bytes of a tag, and of its logged and skipped stamps per replica. */
 const tagBytes = 64;
 const tagStampBytes = 14;
-/** Tags that every shard may remember, however little memory there is. */
+/** The minimum number of tags tracked per shard, regardless of memory. */
 const tagsMin = 256;
 
 /** The approximate number of slots that one step of {@link NodeMemory.maintain} moves or frees. */
 const slotsPerStep = 64;
 /** Slots compacted per step when a write needs memory, which is enough to empty most pages. */
 const slotsPerForcedStep = 2048;
-/** After this many steps, memory is not checked again until everything is compacted. */
+/** After this many steps, the allocation is not retried until compaction is complete. */
 const forcedStepsMax = 512;
 /** One above the greatest hash. */
 const end = 2 ** 32;
@@ -89,7 +89,7 @@ export class NodeMemory {
   readonly #arenaBytesMax: number;
   /** The current limit for `bytes`. */
   #bytesMax: number;
-  /** `bytes` when an item last did not fit, since the last check. A replica may be gone by now. */
+  /** The peak of `bytes` at a failed allocation since the last check. Usage may have dropped. */
   #fullAt: number | undefined = undefined;
   readonly #owners: (Owner | undefined)[] = [undefined];
   readonly #vacant: number[] = [];
@@ -124,16 +124,16 @@ export class NodeMemory {
     return this.#arena.heldBytes + this.tags.bytes;
   }
 
-  /** How many tags each shard here may remember. */
+  /** The maximum number of tags tracked per local shard. */
   get tagsMax(): number {
     const each = tagBytes + tagStampBytes * this.copies;
     return Math.max(tagsMin, Math.floor((this.#arenaBytesMax * tagsFraction) / each));
   }
 
   /**
-   * The current limit for `bytes`: a part of the memory, and less for a while after memory ran out.
-   * Call this a few times a second.
-   * @param hasGrants without them, only a lower limit makes room for a replica that did not fit
+   * The current limit for `bytes`: a fraction of the memory, and less for a while after memory ran
+   * out. Call this a few times a second.
+   * @param hasGrants without them, only a lower limit frees memory for a replica that did not fit
    */
   bytesMax(hasGrants: boolean): number {
     this.#arena.setAside(this.tags.bytes);
@@ -178,7 +178,7 @@ export class NodeMemory {
 
   /**
    * Allocates an owner id. `seed` is the hash seed for the owner's keys.
-   * @throws {OutOfMemory} when all numbers are taken
+   * @throws {OutOfMemory} when all ids are taken
    */
   addOwner(owner: Owner, seed: number): number {
     if (this.#vacant.length === 0 && this.#owners.length > ownersMax) this.#freeDropped();
@@ -287,7 +287,7 @@ export class NodeMemory {
     this.#arena.checkInvariants();
   }
 
-  /** Writes a new item of this many bytes after making room for it. @throws {OutOfMemory} */
+  /** Writes a new item of this many bytes after compacting memory. @throws {OutOfMemory} */
   #createLate(create: () => Handle, bytes: number): Handle {
     let item: Handle = none;
     const isCreated = () => {
@@ -353,7 +353,7 @@ export class NodeMemory {
     return fits();
   }
 
-  /** A large maintenance step; false means that there is nothing to do. */
+  /** Runs a large maintenance step. Returns false if there is nothing to do. */
   #forceStep(): boolean {
     // A deferred write happens during a lookup, whose caller may hold handles.
     if (this.layout.room.usesDetached) return false;

@@ -12,7 +12,7 @@ export type DedupeRow = {
   readonly version: Sequence;
   /** Whether its record was in-sync. */
   readonly insync: boolean;
-  /** The result of a step, unless it was too long to remember. */
+  /** The result of a step, unless it was too large to store. */
   readonly result?: Uint8Array | undefined;
 };
 

@@ -54,7 +54,7 @@ export function planPages(
     if (change.kind === "write") written.push({ key, item: pageItem(change.value, sequence) });
     if (change.kind !== "edit") continue;
     const page = state.find(namespace, key);
-    // This replica is still being filled, and will receive the page with this record applied.
+    // This replica is still catching up, and will receive the page with this record applied.
     if (page === none) continue;
     if (fitsInPlace(state, page, change.edits, sequence)) inPlace.push(change);
     else {

@@ -76,7 +76,7 @@ function* walk(
   }
 }
 
-/** The hashes of about `count` small items, evenly from the first to be evicted to the last. */
+/** The hashes of about `count` small items, spread evenly over the eviction order. */
 function evenlyOf(state: ShardState, namespace: Namespace, count: number): number[] {
   const small: Handle[] = [];
   namespace.order.visitAll((item) => {
@@ -91,7 +91,7 @@ function evenlyOf(state: ShardState, namespace: Namespace, count: number): numbe
   return hashes;
 }
 
-/** Describes the items at these hashes that are still there. */
+/** Describes the items at these hashes that still exist. */
 function* takeAt(
   state: ShardState,
   { namespace, items }: Omit<Stratum, "quota">,

@@ -26,7 +26,7 @@ export function checkState(state: ShardState): void {
   assert(forgotten <= state.limits.dedupe.clientsMax, "forgotten clients stay within their bound");
 }
 
-/** Replaces the contents of `out` by the items with this hash: usually one at most. */
+/** Fills `out` with the items with this hash: usually one at most. */
 export function itemsAt(state: ShardState, hash: number, out: Handle[]): void {
   out.length = 0;
   for (let item = state.index.seek(hash); item !== none; item = state.index.next()) {

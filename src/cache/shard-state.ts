@@ -1,5 +1,5 @@
-// The whole state of one shard on one node, and the few ways in which items enter and leave it,
-// which keep index, policy and counts consistent.
+// The state of one shard replica. All item insertions and removals go through it, which keeps the
+// index, eviction order and counters consistent.
 
 import { assert } from "../base/assert.js";
 import { bytesEqual } from "../base/bytes.js";
@@ -60,7 +60,7 @@ export type Holder = { readonly state: ShardState; readonly namespace: Namespace
 /** The parameters of a new state. Another state of the same shard can supply them. */
 export type StateBasis = Pick<ShardState, "shard" | "limits" | "memory" | "rules" | "holders">;
 
-/** Items that one step examines to take some out of the node's order. */
+/** The number of items that {@link ShardState.withdrawSome} examines per call. */
 const withdrawalStep = 1024;
 
 const noAccounts: readonly RoomAccount[] = [];
@@ -186,7 +186,7 @@ export class ShardState {
     for (const item of range) if (this.items.owner(item) === owner) order.withdraw(item);
   }
 
-  /** Namespaces that are not dropped, by id. Unused ones are built only for the caller. */
+  /** Namespaces that are not dropped, by id. Unused ones are instantiated temporarily. */
   present(): Namespace[] {
     return this.namespaces.all();
   }
@@ -196,7 +196,7 @@ export class ShardState {
     this.namespaces.rebuildNames();
   }
 
-  /** The item under a key, dead or alive; {@link none} if absent. */
+  /** The item under a key, even if expired or invalidated; {@link none} if absent. */
   find(namespace: Namespace, key: Uint8Array, hash = hash32(key, namespace.seed)): Handle {
     const { index, items } = this;
     // ⚑ lookup-stores-deferred
@@ -211,7 +211,7 @@ export class ShardState {
     return this.waitingItems.claim(this, { namespace: namespace.id, key, hash });
   }
 
-  /** Whether an item is neither invalidated, not even softly, nor expired. */
+  /** Whether an item is fresh: not invalidated, stale or expired. */
   isLive(namespace: Namespace, item: Handle, now: ShardTime): boolean {
     const { through } = this.expirations;
     const expiresAt = this.items.expiresAt(item);
@@ -232,8 +232,7 @@ export class ShardState {
 
   /**
    * The highest sequence that a miss depends on: a delete in the key's bucket, or the record that
-   * invalidated the current item. Keys in the same bucket may wait unnecessarily, but never too
-   * little.
+   * invalidated the current item. Keys in the same bucket may wait needlessly, which is safe.
    */
   revealedByMiss(namespace: Namespace, hash: number, present: Handle): Sequence {
     const deleted = this.deletedAt(hash);
@@ -255,7 +254,7 @@ export class ShardState {
     return pageOwner !== 0 && this.items.owner(item) === pageOwner;
   }
 
-  /** A page is dead if its item is dead or gone. */
+  /** A page is dead if its item is dead or removed. */
   #isPageDead(namespace: Namespace, page: Handle): boolean {
     const group = this.pages.of(this.items.key(page));
     if (group?.root === undefined) return group?.removedAt !== undefined;
@@ -298,7 +297,7 @@ export class ShardState {
     this.hasEvaluated = false;
   }
 
-  /** {@link put} by a record that changes no length of the current item. */
+  /** Like {@link put}, for a record that changes none of the current item's lengths. */
   overwrite(namespace: Namespace, present: Handle, plain: PlainItem): void {
     const { items } = this;
     const { sequence, time, expiresAt } = plain;
@@ -330,7 +329,7 @@ export class ShardState {
     } else {
       const wasPersistent = this.items.expiresAt(existing) === 0;
       const item = this.#replace(namespace, existing, key, hash, fields, version);
-      // A repeated item keeps its rank, but volatile orders must learn of an added or removed TTL.
+      // A repeated item keeps its rank, but volatile orders must see an added or removed TTL.
       const hasChanged = wasPersistent !== (this.items.expiresAt(item) === 0);
       if (hasChanged && !this.isPage(namespace, item)) namespace.order.hit(item);
     }
@@ -373,7 +372,7 @@ export class ShardState {
     return this.past.writeTimesOf(slotOf(typeof of === "number" ? this.items.key(of) : of));
   }
 
-  /** Removes an item to make room. */
+  /** Evicts an item, updating the counters and notifying the listener. */
   evict(item: Handle, now: ShardTime): void {
     const namespace = this.ownerOf(item);
     if (this.counts) {
@@ -406,7 +405,7 @@ export class ShardState {
    * namespace, frees the item and returns false.
    * @param isContinued whether that shard continues from this one's records. If not, an item that
    * was removed here may still exist there, and need its pages.
-   * @param retimed how far this shard's clock is behind, and the item's expiry by the other one
+   * @param retimed how far this shard's clock is behind, and the expiry on the target's clock
    */
   transfer(
     item: Handle,
@@ -657,7 +656,7 @@ export class ShardState {
       if (expires) index.expiresAt(hash, item, end);
     } else {
       item = this.memory.create(items.owner(present), key, fields, version);
-      // Making room may have moved the old item.
+      // Compaction may have moved the old item.
       const old = this.find(namespace, key, hash);
       items.inherit(old, item);
       index.moved(hash, old, item);

@@ -80,11 +80,11 @@ export type ShardStoreOptions = StateBasis & {
   readonly steps: StepProgram | undefined;
 };
 
-/** While memory for tags is short, items are checked once for this many invalidations of tags. */
+/** While tag memory is low, a sweep step runs once per this many tag invalidations. */
 const tagsPerCheck = 16;
-/** The number of tags may grow by this fraction until all items are checked. */
+/** The number of tags may grow by this fraction during one full sweep. */
 const spareTagsFraction = 1 / 8;
-/** Keeps the checks short in a shard that has few of the node's tags. */
+/** Keeps sweep steps short in a shard that has few of the node's tags. */
 const ownTagsMin = 4096;
 
 const noSequence = 0 as Sequence;
@@ -225,7 +225,7 @@ export class CacheShardStore implements ShardStore {
     namespace.counts[freshness]++;
     namespace.order.hit(item);
     this.#state.items.recordRead(item);
-    // A stale value is loaded again, so it stays a miss for the curve.
+    // A stale value is loaded again, so it stays a miss for the miss ratio curve.
     if (freshness === "negative") {
       namespace.sampler?.uncount(false);
       namespace.sampler?.read(namespace, this.#state.items.keyHash(item), item, now);
@@ -449,8 +449,8 @@ export class CacheShardStore implements ShardStore {
   *sample(request: SampleOptions): Steps<ReadonlyMap<NamespaceId, readonly SampledItem[]>> {
     const state = this.#state;
     const steps = sampleItems(state, request);
-    // After a split or a full catch-up, this state no longer knows which tags were invalidated. It
-    // would mark invalidated items as survivors.
+    // After a split or a full catch-up, this state has lost its tag stamps and would mark
+    // invalidated items as survivors.
     while (this.#state === state && state.isPrimary) {
       const step = steps.next();
       if (step.done === true) return step.value;

@@ -53,20 +53,20 @@ const namespaceTables = struct({
     // ⚑ tables-forgotten-tags
     forgotten: since(2, stamp, 0 as Sequence),
   }),
-  /** The tags that this replica remembers. */
+  /** The tag stamps that this replica retains. */
   tags: list(struct({ text: bytes, stamp })),
   soft: softMarks,
 });
 type NamespaceTables = ValueOf<typeof namespaceTables>;
 
-/** All tables of a shard. `namespace` describes how much of each namespace they have. */
+/** The schema of a shard's tables. `namespace` selects the per-namespace fields. */
 function tablesWith<T>(namespace: Shape<T>, limits: DedupeLimits) {
   const dedupe: Shape<DedupeTable> = {
     write: (writer, table) => table.encode(writer),
     read: (reader) => DedupeTable.decode(reader, limits),
   };
   return struct({
-    /** Items that expired up to here are dead, by the record at `passedAt`. */
+    /** The time through which items are expired, as set by the record at `passedAt`. */
     through: double<ShardTime>(),
     passedAt: counter<Sequence>(),
     namespaces: list(namespace),
@@ -85,7 +85,7 @@ function formatOf({ limits }: ShardState) {
   return new VersionedFormat("the tables of a shard", 4, tables);
 }
 
-/** @param only leaves out all that belongs to other namespaces */
+/** @param only restricts the output to these namespaces */
 export function encodeTables(state: ShardState, only?: NamespaceChoice): Uint8Array {
   // The first release expects the oldest tags first.
   const numbers = state.tags.byNamespace(state.floors.areNeeded);
@@ -110,7 +110,7 @@ export function encodeTables(state: ShardState, only?: NamespaceChoice): Uint8Ar
   return formatOf(state).encode(tables, state.rules.clusterVersion);
 }
 
-/** An export leaves the cluster, and recorded replies may have the data of any namespace. */
+/** Exports omit deduplication state, since stored replies may contain any namespace's data. */
 function exportedValuesOf({ limits, dirty }: ShardState, ids: readonly NamespaceId[]) {
   const namespaces = dirty.tables().namespaces.filter(({ id }) => ids.includes(id));
   return { dedupe: new DedupeTable(limits.dedupe), dirty: { namespaces, fenced: [] } };
@@ -138,8 +138,9 @@ function valuesOf({ expirations, keyStamps, dedupe, leases, dirty, past, links }
 
 /**
  * Replaces all tables. Keeps the items, except those of namespaces that are not in the tables, and
- * the remembered tags. Each tagged item's last survived invalidation stays valid, since everything
- * new in the tables has a higher sequence than the common records. Changes nothing when it throws.
+ * the retained tag stamps. Each tagged item's last survived invalidation stays valid, since
+ * everything new in the tables has a higher sequence than the common records. Changes nothing when
+ * it throws.
  * @throws {DecodeError} when the bytes are malformed, or from a cluster with other limits
  */
 export function loadTables(state: ShardState, bytes: Uint8Array): void {
@@ -176,7 +177,7 @@ function loadNamespaces(state: ShardState, tables: readonly NamespaceTables[]): 
     } else {
       namespace.configure(settings);
       namespace.droppedAt = 0 as Sequence;
-      // This replica now remembers the tags of both replicas.
+      // The tag stamps are now the union of both replicas' stamps.
       // ⚑ forgotten-by-both
       const forgotten = Math.min(namespace.stamps.forgotten, stamps.forgotten) as Sequence;
       namespace.stamps.load({ ...stamps, forgotten });

@@ -18,7 +18,7 @@ export type ItemSource = {
 /** A new, empty shard and its expected fraction of the items. */
 type Successor = { readonly state: ShardState; readonly part: number };
 
-/** The maximum number of items checked to make room for one write. */
+/** The maximum number of items checked to free space for one write. */
 const coldestMax = 1024;
 
 /** The items that new shards have yet to receive. */

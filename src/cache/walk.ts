@@ -108,7 +108,7 @@ export function walkFrom(
 /** The maximum number of items that one chunk of {@link walkSome} examines. */
 const visitsMax = 16_384;
 
-/** Like {@link walkFrom} for the items that pass a test. Others cost little, even if many. */
+/** Like {@link walkFrom} for the items that match a predicate. Skipping the others is cheap. */
 export function walkSome(
   state: ShardState,
   from: number,
@@ -158,7 +158,7 @@ export function pick(
   return { items: run.finish(), taken };
 }
 
-/** Items from a hash on, by their version and expiry. Two keys at one hash are left out. */
+/** Lists the hash, version and expiry of the items from a hash on, omitting hash collisions. */
 export function namesFrom(
   state: ShardState,
   from: number,
@@ -238,8 +238,8 @@ export function copyOf(state: ShardState, item: Handle): ItemCopy {
 }
 
 /**
- * Hashes of about `max` items, the hottest of each namespace, in proportion to its items. Some
- * may be dead or gone.
+ * Hashes of about `max` items, the hottest of each namespace, in proportion to its items. Some may
+ * be dead or removed.
  */
 export function hottestOf(state: ShardState, max: number): number[] {
   const hashes = new Set<number>();

@@ -10,8 +10,8 @@ const entriesRetained = 768;
 const errorMin = 1 / 128;
 
 /**
- * Times by sequence. Exact for the latest records, and for all while they were written at few
- * different times. The ages of others are at most 3 % too long, and never too short.
+ * Exact for recent records, and for all records while there are few distinct times. Other ages are
+ * overestimated by at most 3%, and never underestimated.
  */
 export class WriteTimes {
   /** The first sequence of each entry, ascending. */
@@ -37,7 +37,7 @@ export class WriteTimes {
     return this.#times[Math.max(0, at)]! as ShardTime;
   }
 
-  /** The last entry that is not after the sequence; −1 means all are. */
+  /** The index of the last entry at or before the sequence, or −1. */
   #find(sequence: number): number {
     let low = 0;
     let high = this.#count;

@@ -58,7 +58,7 @@ export class ChangeFeed {
   /** The item counts of the namespaces that the last transaction changes. */
   readonly #items = new Map<string, number>();
   #awaitedItems: string | undefined;
-  /** All batches up to this one have receipts; so do those in `early`. */
+  /** All batches up to this id are acknowledged. Later acknowledged ones are in `#early`. */
   #received = 0;
   readonly #early = new Set<number>();
   readonly #hasSuccessors: boolean;
@@ -157,7 +157,7 @@ export class ChangeFeed {
     this.#items.set(namespace, items);
   }
 
-  /** Whether further changes of the last transaction in this namespace make no difference. */
+  /** Whether further changes of the last transaction in this namespace are already covered. */
   isCovered(namespace: string): boolean {
     return this.#transactions.at(-1)?.covered.has(namespace) ?? false;
   }
@@ -243,7 +243,7 @@ export class ChangeFeed {
 
   /** Records a database replica's replay position. */
   replayed(replica: number, position: LogPosition): void {
-    // Another one may be far behind, or gone, while loaders read old rows here ⚑.
+    // Track replicas separately: another may lag or be down while this one serves old rows ⚑.
     // ⚑ each-replica-for-itself
     const itself = this.#replicas[replica];
     itself?.reached(position, (targets) => this.#send(targets));
@@ -280,7 +280,7 @@ export class ChangeFeed {
   #cover(transaction: Transaction, namespace: string): void {
     transaction.covered.add(namespace);
     transaction.kept?.addWhole(namespace);
-    // Before readers see the transaction, they may load old rows of it again ⚑.
+    // Until the transaction is visible, readers may reload the old rows ⚑.
     // ⚑ cover-what-is-visible
     if (!transaction.isVisible) {
       this.#hidden -= transaction.hidden.size;
@@ -288,7 +288,7 @@ export class ChangeFeed {
       this.#hidden += transaction.hidden.size;
       return;
     }
-    // Changes that wait to be sent are visible, too.
+    // Queued batches hold only visible changes, so they can be widened too.
     for (const { targets } of this.#full) targets.addWhole(namespace);
     this.#filling.targets.addWhole(namespace);
     transaction.batch = this.#filling.id;
@@ -311,8 +311,8 @@ export class ChangeFeed {
   /** Advances the confirmed position past all fully processed transactions. */
   #settle(): void {
     const hasReceipt = (batch: number): boolean => {
-      // The database discards confirmed WAL. If the worker died without it, the old value would
-      // stay in the cache forever ⚑.
+      // The database discards confirmed WAL. If the worker then crashed before the invalidation was
+      // acknowledged, the old value would stay in the cache forever ⚑.
       // ⚑ confirm-after-receipts
       return this.#received >= batch;
     };

@@ -41,7 +41,7 @@ export class QueriedRows {
     this.table = table;
   }
 
-  /** Whether further changes of the feed's last transaction make no difference. */
+  /** Whether further changes of the feed's last transaction are already covered. */
   isCovered(feed: ChangeFeed): boolean {
     if (feed.isCovered(this.table.namespace)) return true;
     return this.#transaction === feed.transaction && this.#count > namedRowsMax;
@@ -53,7 +53,7 @@ export class QueriedRows {
     this.#count++;
     const rows = [change.before, change.after].filter((row) => row !== undefined);
     const keys = rows.map((row) => this.table.key.map((column) => row[column]));
-    // Results with the tag of a row must be invalidated by rows that are not named any more ⚑.
+    // Rows that are no longer tagged individually must still invalidate row-tagged results ⚑.
     // ⚑ rows-or-all
     const areNamed = this.#count <= namedRowsMax && keys.every(isKnown);
     if (!areNamed) {

@@ -7,7 +7,7 @@ export type StoredPart = {
   readonly oid: string;
   /** The name in SQL syntax. */
   readonly name: string;
-  /** PostgreSQL's letter: r = table, f = foreign table, v = view. */
+  /** `pg_class.relkind`: r = table, f = foreign table, v = view. */
   readonly kind: string;
   /** Whether its changes appear in the WAL. False for UNLOGGED tables. */
   readonly isLogged: boolean;
@@ -29,9 +29,7 @@ export type SchemaSnapshot = {
   /** Null means that there is no such table. */
   readonly oid: string | null;
   readonly columns: readonly string[];
-  /**
-   * The columns of the primary key, each with how its values are compared; undefined means unknown.
-   */
+  /** The columns of the primary key, each with how its values are compared; null means unknown. */
   readonly key: readonly { readonly name: string; readonly kind: string | null }[];
   /** Changes with anything that can alter the representation of all rows. */
   readonly shape: string;
@@ -74,7 +72,7 @@ export function nameOf({ schema, table }: Pick<SchemaSnapshot, "schema" | "table
 }
 
 /**
- * Whether all rows are as they were, so that no item of the table is outdated.
+ * Whether a schema change left all rows unchanged, so that no item of the table is outdated.
  * @param empty the OIDs of the parts that have never had a row
  */
 export function hasSameRows(

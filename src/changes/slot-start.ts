@@ -45,7 +45,7 @@ export function clusterPrefix(prefix: string, { cache }: Pick<LogHistory, "cache
   return `${prefix}_${hexOf(cache, 1)}${hexOf(cache, 2)}_`;
 }
 
-/** The slot as the database describes it. */
+/** The slot's state as reported by the database. */
 export type SlotState = { readonly isLost: boolean };
 
 export type SlotFacts = {
@@ -68,10 +68,10 @@ export type SlotStep = "drop" | "create" | "stream";
 /** The next step towards a stream without gaps. */
 export function nextSlotStep({ existing, end, followed, isCreated }: SlotFacts): SlotStep {
   if (existing === undefined) return isCreated ? "stream" : "create";
-  // The database has removed a part of the log, so the changes in it are unknown ⚑.
+  // The database has removed WAL that the slot needed, so those changes are unknown ⚑.
   // ⚑ lost-slot-is-dropped
   if (existing.isLost) return "drop";
-  // A restored backup has lost the end of its log: the cache may hold rows that never were ⚑.
+  // A restored backup has a truncated WAL, so the cache may hold rows that no longer exist ⚑.
   // ⚑ log-goes-on
   const canResume = end >= followed;
   return canResume ? "stream" : "drop";

@@ -30,10 +30,10 @@ export type WatchFacts = {
 };
 
 export function nextWatchStep({ isChanged, reach, cleared, isNamed }: WatchFacts): WatchStep {
-  // Rows can be replaced, and tables leave the log, without a trace in it ⚑.
+  // Table rewrites and publication changes do not appear in the change stream ⚑.
   // ⚑ watch-the-tables
   if (isChanged) return "read";
-  // No stream has the changes from before the slot, nor those that a schema change hid ⚑.
+  // The stream lacks changes that predate the slot or that a schema change hid ⚑.
   // ⚑ slot-then-clear
   if (cleared === undefined) return "clear";
   // Earlier transactions may become visible later, and no stream reports them ⚑.
@@ -45,15 +45,15 @@ export function nextWatchStep({ isChanged, reach, cleared, isNamed }: WatchFacts
 
 /** Whether a stopping worker may hand its WAL position to its successor. */
 export function mayHandOver(facts: WatchFacts): boolean {
-  // The next one takes the namespaces for cleared, as the name of the slot says ⚑.
+  // The successor infers from the slot's name that the namespaces were invalidated ⚑.
   // ⚑ leave-what-is-cleared
   return nextWatchStep(facts) === "rest";
 }
 
 /** Whether the database may discard the WAL that has been read. */
 export function mayDiscardWal({ isNamed }: Pick<WatchFacts, "isNamed">): boolean {
-  // The slot's name records for the next worker which snapshot was used to decode the log. It would
-  // not notice that changes were skipped by another one, if the tables are as before by then ⚑.
+  // The slot's name tells the next worker which schema snapshot decoded the WAL. If the schema
+  // changed and was reverted, it could not detect changes skipped under the interim snapshot ⚑.
   // ⚑ forget-by-the-name
   return isNamed;
 }

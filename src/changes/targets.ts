@@ -11,7 +11,7 @@ export class Targets {
   #size = 0;
   #additions = 0;
 
-  /** Keys, tags and whole namespaces. */
+  /** The number of keys, tags and whole namespaces. */
   get size(): number {
     return this.#size;
   }

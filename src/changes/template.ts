@@ -1,6 +1,6 @@
 // Keys and tags as templates over a row's columns: "{id}", "org:{org_id}".
 
-/** Values of a row as text; null = NULL, undefined or missing = not known. */
+/** A row's values as text. null is SQL NULL; undefined or missing means unknown. */
 export type Row = Readonly<Record<string, string | null | undefined>>;
 
 type Part = { readonly text: string } | { readonly column: string };

@@ -1,6 +1,6 @@
-// Handles memory pressure in clusters below version 4. Every replication message says which
-// fraction of the namespaces' memory limits its sender can hold, and a primary evicts down to the
-// lowest fraction among its replicas.
+// Handles memory pressure in clusters below version 4. Every replication message carries the
+// fraction of the namespaces' memory limits that its sender can hold, and a primary evicts down to
+// the lowest fraction among its replicas.
 
 import type { NodeId } from "../model/ids.js";
 import type { Member } from "../model/shard-map.js";
@@ -22,9 +22,9 @@ const fullFrom = 0.9;
 const minAllowance = 0.25;
 
 /**
- * The largest part of their shares that all namespaces may fill so that they fit together; 1 = all
- * of it. A namespace that needs less leaves the rest to the others.
- * @param bytesMax the memory for all
+ * The largest fraction of their shares, up to 1, at which all namespaces fit together. A namespace
+ * that needs less leaves the rest to the others.
+ * @param bytesMax the total memory
  * @param before the fraction that they may currently fill
  */
 export function allowanceFor(

@@ -1,6 +1,6 @@
-// Error messages of control commands as cluster versions 1 to 3 word them. The result of an admin
-// request is part of the hashed state, so all nodes must produce the released text while a released
-// node may be among them. Delete this file when version 3 is no longer supported.
+// Error messages of control commands in the wording of cluster versions 1 to 3. The result of an
+// admin request is part of the hashed state, so all nodes must produce the released text while a
+// released node may be among them. Delete this file when version 3 is no longer supported.
 
 import type { ClusterVersion } from "../model/cluster-version.js";
 

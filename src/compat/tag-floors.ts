@@ -1,6 +1,6 @@
-// Bounds the table of invalidated tags at cluster version 1. Replicas of that release remember
-// every invalidated tag until a "tag floor" record tells them to forget old ones and to invalidate
-// all older tagged items. While such replicas may exist, a primary must log these records.
+// Bounds the table of invalidated tags at cluster version 1. Replicas of that release retain every
+// invalidated tag until a "tag floor" record discards old ones and invalidates all older tagged
+// items. While such replicas may exist, a primary must log these records.
 
 import { fromUtf8 } from "../base/bytes.js";
 import type { ClusterVersion } from "../model/cluster-version.js";
@@ -52,7 +52,7 @@ export class TagFloors<Owner> {
     return this.areNeeded ? this.#tagsMax : Number.POSITIVE_INFINITY;
   }
 
-  /** Records that make room for stamps of these tags. Each removes the oldest tag left. */
+  /** Returns records that evict the oldest stamps, so that these tags fit in the table. */
   makeRoom(owner: Owner, tags: readonly string[]): TagFloorRecord[] {
     if (!this.areNeeded) return [];
     let excess = this.#tags.size - this.#tagsMax;

@@ -19,7 +19,7 @@ export type ConfirmPrompt = {
 
 export type Act = (action: Action) => Promise<Done>;
 
-/** A random request id, so that a retry at another node is deduplicated. */
+/** Adds a random request id, so that a retry on another node is deduplicated. */
 function newRequestId(request: ActionRequest): Action {
   const bytes = crypto.getRandomValues(new Uint8Array(16));
   const requestId = [...bytes].map((byte) => byte.toString(16).padStart(2, "0")).join("");

@@ -35,7 +35,7 @@ function loadsOf(shards: readonly ShardView[]): ReadonlyMap<string, Load> {
   return loads;
 }
 
-/** A one-word label for an abnormal node state; empty otherwise. */
+/** A one-word label for the leader or an abnormal state; empty otherwise. */
 function badgeOf({ answers, state, leads }: NodeView): string {
   if (!answers) return "unreachable";
   if (state === "FENCED") return "fenced";

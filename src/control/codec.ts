@@ -52,7 +52,7 @@ export function decodeCommandResult(bytes: Uint8Array): CommandResult {
   return resultFormat.decode(bytes);
 }
 
-/** The whole state, for a snapshot: equal states give equal bytes, in the cluster's version. */
+/** Encodes the state as a snapshot in the cluster's version. Equal states give equal bytes. */
 export function encodeControlState(state: ControlState): Uint8Array {
   return stateFormat.encode(state, state.clusterVersion);
 }

@@ -101,7 +101,7 @@ function isWithinMargin({ budget }: Namespace, { bytes, items }: Shortfall): boo
   return bytes <= marginBytesOf(budget.bytesMax) && items <= itemsMax;
 }
 
-/** Whether the budget's only item is written. It may exceed this node's part of the budget. */
+/** Whether the write targets the budget's only item, which may exceed this node's share. */
 function isOnlyItem({ budget }: Namespace, { growth, replaced }: Demand, evicted: number): boolean {
   const others = budget.held.items - replaced.length - evicted;
   return budget.isShared && growth.items + replaced.length === 1 && others === 0;
@@ -131,7 +131,7 @@ function overflowOf(state: ShardState, namespace: Namespace, max: number): reado
   if (!budget.isShared && state.waitingItems !== undefined) return noEvictions;
   const { bytes, items } = budget.surplus(namespace.config.maxItems > 0);
   const shortfall = { bytes, items };
-  // The last item may exceed the node's part, and a write that waits may be about to replace it.
+  // The last item may exceed the node's share, and a waiting write may be about to replace it.
   const keepsOne = budget.isShared && budget.shortBy === 0;
   const maximum = keepsOne ? Math.min(max, budget.held.items - 1) : max;
   const choice: Choice = { evictions: [], items: [] };

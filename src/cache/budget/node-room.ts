@@ -40,7 +40,7 @@ export function hasNodeRoom(
 
 /**
  * Adds victims until a write fits on all nodes. Returns undefined on success.
- * @param choice the victims that the namespace's own limits demand
+ * @param choice the victims already selected to meet the namespace's limits
  */
 export function makeNodeRoom(writer: Holder, demand: Demand, choice: Choice): Shortage | undefined {
   const { state, namespace } = writer;
@@ -177,8 +177,8 @@ function rankingFor(state: ShardState, account: RoomAccount, mustBeNew: boolean)
 
 /**
  * The pool's namespaces rank by cold bytes per unit of weight, the others by utilization. New items
- * are cold too, so an idle namespace also counts all that was written since its last use: in one
- * LRU list, that is how far its items would be from the head.
+ * are cold too, so an idle namespace also counts the bytes written since its last use: its items'
+ * distance from the head of a global LRU list.
  */
 function scoreOf(budget: Budget, account: RoomAccount, { holders, memory }: ShardState) {
   const { members, weight, usedAt, hitAt } = budget;

@@ -59,13 +59,13 @@ export type Claimant = {
   readonly isEvicting: boolean;
   /** The memory that the primary may still use under all outstanding grants. */
   readonly held: number;
-  /** Whether the primary is not confirming, so that its grant cannot be reclaimed soon. */
+  /** Whether the primary is unresponsive, so that its grant cannot be reclaimed soon. */
   readonly isSilent: boolean;
 };
 
 export type RoomBasis = {
   readonly capacity: number;
-  /** All items here, including those of replicas that are being dropped or loaded. */
+  /** The size of all local items, including those of replicas that are being dropped or loaded. */
   readonly bytesHere: number;
   readonly replicas: readonly PlannedReplica[];
   readonly claimants: readonly Claimant[];
@@ -92,7 +92,7 @@ export type RoomPlan = {
   readonly rejected: readonly ShardId[];
   /** Replicas that must discard their items. */
   readonly shed: readonly ShardId[];
-  /** The fraction of the reservations and missing replicas that fits; 1 = all. */
+  /** The fraction of the reservations and missing replicas that fits; 1 if all do. */
   readonly allowance: number;
   /** How full the node is for the pool's unevictable items, from 0 to 1. */
   readonly pinnedFill: number;
@@ -104,7 +104,7 @@ export function planRoom(whole: RoomBasis): RoomPlan {
   const basis = without(followers, whole);
   const { capacity, claimants } = basis;
   const { counted, paused, rejected, pinnedNeeded, taken } = admit(basis);
-  // Where there are only read replicas, each is kept until an item cannot be allocated.
+  // A node with only read replicas keeps them until an item cannot be allocated.
   const shed = counted.length === 0 ? [] : exceeding(capacity - taken, followers);
   shed.push(...exceeding(capacity * rejectedPart, rejected));
   const used = sum(counted, ({ usage }) => usage.bytes);
@@ -188,8 +188,8 @@ function exceeding(bytes: number, replicas: readonly PlannedReplica[]): ShardId[
 }
 
 /**
- * Memory is freed for an incomplete replica unless its unevictable items would not fit. It is
- * filled once that memory is free, so that no transfer is wasted.
+ * Memory is freed for an incomplete replica unless its unevictable items would not fit. Its
+ * catch-up starts once that memory is free, so that no transfer is wasted.
  */
 function admit({ capacity, replicas, bytesHere }: RoomBasis) {
   const counted = replicas.filter(({ isComplete }) => isComplete);

@@ -115,7 +115,7 @@ export class Budget {
     this.shortBy = 0;
   }
 
-  /** @param spare the most that writes may add */
+  /** @param spare the upper bound on the headroom for writes */
   overdraw(overdraft: Amount, spare: Amount): void {
     this.overdraft = overdraft;
     this.#shrunkFor = unlimited;
@@ -126,7 +126,7 @@ export class Budget {
     });
   }
 
-  /** Shrinks the overdraft as the namespace's limits do, once, although every shard reports it. */
+  /** Scales the overdraft down with the namespace's limits. Idempotent: every shard calls it. */
   applyLimits(before: Amount, now: Amount): void {
     if (this.overdraft === nothing) return;
     const from = amountOf((measure) => Math.min(before[measure], this.#shrunkFor[measure]));
@@ -145,7 +145,7 @@ export class Budget {
   }
 
   /**
-   * The effective limit with an item of this size. An item that nearly fills this node's part, or
+   * The effective limit with an item of this size. An item that nearly fills this node's share, or
    * exceeds it, raises the limit; otherwise the next small write would evict it.
    */
   bytesMaxWith(itemBytes: number): number {
@@ -168,7 +168,7 @@ export class Budget {
     return largest <= from ? normal : Math.max(normal, Math.min(max, largest + beside));
   }
 
-  /** A node may keep one item, even if its part of `max_items` is less. */
+  /** A node may keep one item, even if its share of `max_items` is less. */
   get itemsMax(): number {
     const items = this.share.items + this.#extra.items;
     return this.isShared ? Math.max(1, items) : items;
@@ -183,7 +183,7 @@ export class SharedBudgets {
 
   #weights: ReadonlyMap<NamespaceId, number> = new Map();
 
-  /** The bytes that writes have ever added: the clock by which unused namespaces age. */
+  /** Cumulative bytes added by writes: a logical clock for ageing idle namespaces. */
   grown = 0;
 
   /** Advances and returns the growth clock. */
@@ -242,7 +242,7 @@ export class SharedBudgets {
    * Applies a change to the node's set of primaries. Shards move one at a time, so a full shard may
    * be here without the empty ones whose space it uses. The resulting excess becomes an overdraft
    * instead of being evicted. Returns whether any overdraft was set.
-   * @param spareOf the most that writes may add to a namespace's overdraft
+   * @param spareOf the maximum write headroom of a namespace's overdraft
    */
   reassign(change: () => void, spareOf: (namespace: NamespaceId) => Amount): boolean {
     const before = new Map<Budget, { readonly over: Amount; readonly overdraft: Amount }>();

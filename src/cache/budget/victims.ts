@@ -10,15 +10,15 @@ import type { NodeOrder } from "../eviction/node-order.js";
 import type { Holder } from "../shard-state.js";
 import type { Amount } from "./shared-budget.js";
 
-/** How many expired items to take before asking the policy, and how far to look for them. */
+/** Limits on expired items evicted ahead of the policy's victims, and on slots scanned for them. */
 const expiredMax = { max: 16, slotsMax: 1024 };
 
 /** When the policy never evicts, this many items of an order are checked for dead ones. */
 const deadVisitMax = 256;
 
 /**
- * Unevictable items are moved aside as they are encountered. A selection stops after the usual
- * number of them if the budget is only slightly exceeded; later selections make up the difference.
+ * Unevictable items are moved aside as they are encountered. A selection stops after `usual` of
+ * them if the budget is only slightly exceeded; later selections make up the difference.
  */
 const passes = { usual: 64, max: 1024 };
 const slackFraction = 1 / 32;
@@ -37,7 +37,7 @@ export type Choice = { readonly evictions: Eviction[]; readonly items: Handle[] 
 /** Restricts a choice to one node: only shards with a replica there reduce the shortfall. */
 export type Scope = {
   readonly account: RoomAccount;
-  /** Hot items of at least this many bytes are passed over. */
+  /** Hot items of at least this many bytes are skipped. */
   readonly sparesFrom: number;
 };
 
@@ -178,7 +178,7 @@ export class Victims {
         return !this.areTruncated;
       }
       const time = state === writer.state ? now : (0 as ShardTime);
-      // A shard may have a newer config than the one that writes.
+      // A shard may have a newer config than the writing shard.
       const isEvictable = (evicts && namespace.evicts) || this.#isDead(holder, item, time);
       if (isEvictable) this.#take(holder, item);
       return !this.#isDone() && (isEvictable || ++visited < deadVisitMax);

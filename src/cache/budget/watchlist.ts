@@ -17,7 +17,7 @@ export class BudgetWatchlist {
     this.#common = common;
   }
 
-  /** Marks a namespace that may exceed its budget, or where a write waits for room. */
+  /** Marks a namespace that may exceed its budget, or where a write is waiting for space. */
   add(namespace: Namespace): void {
     const { budget } = namespace;
     if (budget.isShared) {

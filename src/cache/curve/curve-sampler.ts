@@ -14,7 +14,7 @@ import { SamplingPace } from "./sampling-pace.js";
 
 type Amount = { readonly bytes: number; readonly items: number };
 
-/** The part of a budget that decides how large the miniature caches are. */
+/** The part of a budget that determines the size of the miniature caches. */
 export type SampledBudget = {
   readonly share: Amount;
   readonly held: Amount;
@@ -37,7 +37,7 @@ const largestScale = Math.max(...curveScales);
 const sampleFactor = 0x9e3779b1;
 /** Shrinking a sample to save time must leave at least this many keys at the current size. */
 const keysMin = 256;
-/** An adaptive order runs five rules in addition to its own. */
+/** The relative cost of the adaptive policy, which also simulates five candidate rules. */
 const adaptiveWork = 6;
 /** Counts cover the last one to two periods of this length. */
 const periodMs = 30 * 60_000;
@@ -49,7 +49,7 @@ const loadSlots = 1024;
 const streakMax = 4;
 const streakSlots = 64;
 
-/** Counts of one period of time. */
+/** The counters of one period. */
 class Period {
   ms = 0;
   reads = 0;

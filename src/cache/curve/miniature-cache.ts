@@ -55,7 +55,7 @@ export class MiniatureCache {
     return this.#keys.tableBytes + 8 * this.#lifetimes.length;
   }
 
-  /** The lifetime of the item with this hash, dead or alive; undefined without one. */
+  /** The lifetime of the item with this hash, even if expired; undefined if absent. */
   lifetimeOf(hash: number): Lifetime | undefined {
     return this.#lifetimes[this.#keys.find(hash)];
   }
@@ -65,7 +65,7 @@ export class MiniatureCache {
     this.#keys.order.hit(this.#keys.find(hash));
   }
 
-  /** Writes an item, and evicts what exceeds the capacity. */
+  /** Writes an item, and evicts others to stay within the capacity. */
   write(
     item: { readonly hash: number; readonly bytes: number; readonly lifetime: Lifetime },
     capacity: { readonly bytes: number; readonly items: number },

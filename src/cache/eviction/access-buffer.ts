@@ -4,7 +4,7 @@
 
 import type { Handle, ItemAccess } from "./item-access.js";
 
-/** Accesses per batch. With more, the first items would have left the processor's cache again. */
+/** Accesses per batch. With more, the first items would drop out of the CPU cache. */
 export const usesMax = 64;
 
 /** Scratch space for prefetching. */
@@ -32,14 +32,14 @@ export class AccessBuffer {
     for (let i = 0; i < this.count; i++) if (this.items[i] === from) this.items[i] = to;
   }
 
-  /** Visits the items in the order of their uses. */
+  /** Visits the items in access order. */
   each(use: (item: Handle) => void): void {
     for (let i = 0; i < this.count; i++) use(this.items[i]!);
   }
 
   /**
-   * Brings the neighbours of all items into the processor's cache. The second loop is so short that
-   * many of its reads are in progress at once.
+   * Prefetches the list neighbours of all items into the CPU cache. The second loop is tight, so
+   * that its loads overlap.
    */
   fetch(items: ItemAccess): void {
     const { count } = this;

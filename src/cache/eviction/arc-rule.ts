@@ -33,12 +33,12 @@ export class ArcRule implements Rule {
   }
 
   /**
-   * Takes over the items of W-TinyLFU. Only its protected items were requested more than once. The
-   * smaller part of the others is evicted first.
+   * Adopts the previous rule's lists. Under W-TinyLFU, only protected items were requested more
+   * than once; the smaller of the other two lists is evicted first.
    */
   takeOver(from: Rule): void {
     const segments = this.#segments;
-    // LRU does not know which items were requested once. It costs least to keep its order.
+    // LRU does not track which items were requested once, so preserve its order.
     if (from instanceof LruRule) segments.rename(main, young, retained);
     if (!(from instanceof TinyLfuRule)) return;
     if (segments.main.bytes > segments.young.bytes) segments.rename(main, retained, young);
@@ -76,7 +76,7 @@ export class ArcRule implements Rule {
     const share = this.youngShare * segments.bytes;
     let youngBytes = segments.young.bytes;
     let fresh = segments.young.coldest;
-    // Items kept from another rule go first, since everything in the main list was used since.
+    // Items inherited from another rule go first: everything in the main list is more recent.
     let old = segments.firstOld(retained);
     while (fresh !== none || old !== none) {
       let item = fresh;

@@ -14,8 +14,8 @@ import { persistentMark, VolatileOrder } from "./volatile-order.js";
 import { WindowClimber } from "./window-climber.js";
 
 /**
- * An empty order for this policy. `none` orders by use too, to find dead items, and for a later
- * change of policy.
+ * Creates an empty order. `none` also uses LRU order, to find dead items, and for a later change of
+ * policy.
  */
 export function createOrder(policy: EvictionPolicy, items: ItemAccess): PolicyOrder {
   switch (policy) {

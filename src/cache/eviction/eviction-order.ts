@@ -41,8 +41,8 @@ export interface EvictionOrder {
   /** Visits all items in approximately the reverse order, while `visit` returns true. */
   visitHottest(visit: (item: Handle) => boolean): void;
   /**
-   * Hashes of the recently most used keys, most used first. Some may be gone. Empty when there are
-   * few items, or `visitHottest` gives the same result.
+   * Hashes of the recently most used keys, most used first. Some may have been removed. Empty when
+   * there are few items, or `visitHottest` gives the same result.
    */
   mostUsed(): readonly number[];
   /** The approximate number of recent requests for the item, 0 to 15. */

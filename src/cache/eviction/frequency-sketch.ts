@@ -1,6 +1,6 @@
 // Estimates how often each key was recently requested: a count-min sketch of 4-bit counters, which
-// are halved from time to time. Source: Einziger, Friedman, Manes, "TinyLFU: A Highly Efficient
-// Cache Admission Policy" (2017). Hot path: bench:hit-ratio.
+// are halved periodically. Source: Einziger, Friedman, Manes, "TinyLFU: A Highly Efficient Cache
+// Admission Policy" (2017). Hot path: bench:hit-ratio.
 
 import { mix32 } from "../../base/hash.js";
 import { usesMax } from "./access-buffer.js";
@@ -8,14 +8,14 @@ import { usesMax } from "./access-buffer.js";
 const countersPerWord = 8;
 /** The table grows by regions of this many words. They never move, so growing leaves no holes. */
 const regionWords = 4096;
-/** Words for each key while the table is small: 16 counters, as in the Caffeine library. */
+/** Words per key while the table is small: 16 counters, as in the Caffeine library. */
 const wordsPerKey = 2;
-/** Up to this many words, there is more than one for each key. */
+/** Up to this many words, there is more than one word per key. */
 const smallWords = 16_384;
-/** Above this many keys, the table has less than one word for each, and may have any length. */
+/** Above this many keys, the table has less than one word per key, and may have any length. */
 export const largeKeys = 32_768;
 const wordsPerLargeKey = 0.7;
-/** Requests for each expected key after which all counters are halved. */
+/** Requests per expected key after which all counters are halved. */
 const requestsPerKey = 10;
 /**
  * The number of words halved per request during aging. Meanwhile some keys seem to have had twice
@@ -117,7 +117,7 @@ export class FrequencySketch {
     }
   }
 
-  /** The lowest of the counters that were found. */
+  /** The minimum of a key's counters, whose indexes start at `first` in the scratch array. */
   #min(first: number): number {
     let min = counterMax;
     for (let at = first; at < first + rows; at++) {
@@ -130,8 +130,8 @@ export class FrequencySketch {
   }
 
   /**
-   * Counts a request in the counters that were found. In a dense table, it raises only the lowest
-   * of them, since higher ones include other keys.
+   * Increments a key's counters. A dense table increments only the lowest ones (conservative
+   * update), since higher ones include other keys.
    */
   #raise(first: number): void {
     if (this.#halved < this.#length) this.#halve(wordsPerRequest);
@@ -156,7 +156,7 @@ export class FrequencySketch {
     return counter < this.#length * countersPerWord ? counter : counter & (this.#mask >>> 1);
   }
 
-  /** Doubles the first region, or adds one. New counters start with the values used so far. */
+  /** Doubles the first region, or adds one. New counters copy those that they split from. */
   #enlarge(): void {
     this.#halve(this.#length);
     const regions = this.#regions;

@@ -1,6 +1,6 @@
-// Recently evicted keys, by hash: the ghost lists of ARC and S3-FIFO. A table has a fingerprint of
-// each key with the time of its eviction, and a count for each time tells where a list ends.
-// Source: the ghost queue of S3-FIFO (Yang et al., SOSP 2023, §4.2). Hot path: bench:hit-ratio.
+// Recently evicted keys, by hash: the ghost lists of ARC and S3-FIFO. The table stores each key's
+// fingerprint and eviction time, and per-step counts locate the end of a list. Source: the ghost
+// queue of S3-FIFO (Yang et al., SOSP 2023, §4.2). Hot path: bench:hit-ratio.
 
 import { mix32 } from "../../base/hash.js";
 import { largeKeys } from "./frequency-sketch.js";
@@ -13,7 +13,7 @@ const bucketSlots = 4;
 type Layout = {
   /** The factor by which the table grows. */
   readonly growth: number;
-  /** Slots for each remembered key, with some room for unevenly filled buckets. */
+  /** Slots per key, with slack for unevenly filled buckets. */
   readonly slotsPerKey: number;
   readonly fingerprintBits: number;
   readonly timeMask: number;
@@ -46,12 +46,12 @@ const coarse: Layout = {
 /** The age of a key that has left its list. It exceeds every real age. */
 const unlisted = 0x1_0000;
 
-/** One list: its keys in the table, from the step `oldest` on. */
+/** The bookkeeping of one ghost list, which covers the time steps from `oldest` on. */
 class GhostList {
   added = 0;
   size = 0;
   oldest = 0;
-  /** Keys for each step, as a ring. */
+  /** A ring of key counts per step. */
   counts: Uint16Array | Uint32Array = new Uint16Array(1);
 
   /** Clears the list, and sizes it for this many steps with this many keys each. */
@@ -69,7 +69,7 @@ class GhostList {
     this.counts[at] = 0;
   }
 
-  /** Adds `by` to the keys of a step. */
+  /** Adds `by` to the key count of a step. */
   count(step: number, by: number): void {
     const at = step & (this.counts.length - 1);
     this.counts[at] = this.counts[at]! + by;
@@ -158,7 +158,7 @@ export class GhostTable {
     }
   }
 
-  /** Empties the slot with this key, an unused slot, or the one with the oldest key of a bucket. */
+  /** Frees a slot in the key's bucket: its own, else an unused one, else the oldest. */
   #vacate(spread: number): number {
     const first = this.#bucket(spread);
     let best = first;

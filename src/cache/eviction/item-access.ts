@@ -21,6 +21,6 @@ export interface ItemAccess {
   keyHash(item: Handle): number;
   /** The item's footprint. */
   bytes(item: Handle): number;
-  /** 0 means never. Absent means all items count as having a TTL. */
+  /** 0 means never. If not implemented, all items count as having a TTL. */
   expiresAt?(item: Handle): number;
 }

@@ -104,12 +104,12 @@ export class LiveOrder implements EvictionOrder {
     return (this.#instance?.tableBytes ?? 0) + (this.#old?.tableBytes ?? 0);
   }
 
-  /** Whether items still have to move. Call {@link LiveOrder.convert} when there is time. */
+  /** Whether items still have to move. Call {@link LiveOrder.convert} when idle. */
   get converting(): boolean {
     return this.#old !== undefined;
   }
 
-  /** Changes the policy. The items move with later changes of the order, and with `convert`. */
+  /** Changes the policy. Items migrate during later operations and in `convert`. */
   switchTo(policy: EvictionPolicy): void {
     this.#settle();
     this.#policy = policy;

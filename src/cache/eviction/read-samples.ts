@@ -1,5 +1,5 @@
-// A sample of the reads that this node has served recently. It goes to the shards' other replicas,
-// so that any of them knows which items are hot. Hot path: bench:mix.
+// A sample of the reads that this node has served recently. It is sent to the shards' other
+// replicas, so that they can identify hot items. Hot path: bench:mix.
 
 import type { ShardId } from "../../model/ids.js";
 import { largeItemBytes } from "../../model/statistics/item-sample.js";
@@ -51,7 +51,7 @@ export class ReadSamples {
     this.#skips = Math.floor(this.#random() * (2 * this.#stride - 1));
   }
 
-  /** Keeps every second read. */
+  /** Keeps a random one of each pair of reads. */
   #downsample(): void {
     this.#count /= 2;
     for (let at = 0; at < this.#count; at++) {

@@ -1,4 +1,4 @@
-// Tracks the most heavily used recent keys. Eviction policies cannot supply them: some know only
+// Tracks the most heavily used recent keys. Eviction policies cannot supply them: some track only
 // which items they would evict last, and others do not reorder on access. Hot path: bench:engine.
 
 /** The number of accesses tracked, which also bounds the number of keys. */

@@ -59,11 +59,11 @@ export const voterSets = 2 ** experts.length;
  * How far a rule may trail in hits before it loses weight, as a fraction of a full shadow's keys.
  */
 const lagShare = 0.005;
-/** A lead of a few hits may be chance, however small the cache. */
+/** A lead of a few hits may be noise, however small the cache. */
 const lagMin = 4;
 /** A cap on how far a rule can trail the best, so that old history is forgotten. */
 const memoryShare = 2;
-/** The votes of one rule count this much more, until others have proved better. */
+/** The weight multiplier of the initially preferred rule. */
 const favouredWeight = 5;
 /**
  * Frequencies are meaningful only if this fraction of the first keys was requested again. Otherwise
@@ -71,11 +71,11 @@ const favouredWeight = 5;
  */
 const repeatedShare = 0.01;
 
-/** The hits by which a rule must lead to take over in a large cache. Fewer may be chance. */
+/** The hits by which a rule must lead to take over in a large cache. Fewer may be noise. */
 const leadMin = 8;
 
 export class RuleTrials {
-  /** The rule for large caches at present, as an index into the experts. */
+  /** The current rule for large caches, as an index into `experts`. */
   best = 0;
   /** In a miniature cache, the number of real keys that each key stands for. */
   weight = 1;
@@ -90,7 +90,7 @@ export class RuleTrials {
   #repeated = 0;
   /** The initially preferred rule. */
   #favoured = byFrequency;
-  /** The rule whose vote counts most. */
+  /** The rule with the highest voting weight. */
   #heaviest = byFrequency;
   readonly #weights = new Float64Array(voterSets);
   #isWeighed = false;
@@ -204,12 +204,12 @@ export class RuleTrials {
     return this.#sketch.estimate(hash);
   }
 
-  /** Whether the set has the rule whose vote counts most. */
+  /** Whether the set includes the highest-weighted rule. */
   includesHeaviest(set: number): boolean {
     return ((set >>> this.#heaviest) & 1) === 1;
   }
 
-  /** Visits the hashes that the shadow of this rule holds, in the order of eviction. */
+  /** Visits the hashes in the highest-weighted rule's shadow cache, in eviction order. */
   visitHeaviest(visit: (hash: number) => boolean): void {
     const shadow = this.#shadows[this.#heaviest]!;
     shadow.order.visit((key) => visit(shadow.keyHash(key)));

@@ -13,7 +13,7 @@ export interface Rule {
   readonly usesGhosts?: boolean;
   /** Called for every request, before `insert` or `hit`. */
   requested?(hit: boolean): void;
-  /** Replaces another rule. */
+  /** Called when this rule replaces `from`. */
   takeOver?(from: Rule): void;
   insert(item: Handle): void;
   /** The list for an item copied from elsewhere, by its frequency there. Default: `main`. */

@@ -17,7 +17,7 @@ import {
 
 /** The small queue's share of the cache. */
 const smallShare = 0.1;
-/** Ghosts for each item of the cache. */
+/** Ghosts per cached item. */
 const ghostShare = 0.9;
 /** The number of accesses that promote an item from the small queue to the main queue. */
 const usesToPromote = 2;
@@ -29,19 +29,19 @@ export class S3FifoRule implements Rule {
   readonly #ghosts: GhostTable;
   readonly #model: S3FifoRule | undefined;
 
-  /** @param model a rule in use since the cache began, whose small queue sets this one's size */
+  /** @param model a rule that has run from the start, whose small queue size this one copies */
   constructor(segments: OrderSegments, ghosts: GhostTable, model?: S3FifoRule) {
     this.#segments = segments;
     this.#ghosts = ghosts;
     this.#model = model;
   }
 
-  /** Above this size, the small queue is evicted from first. */
+  /** Above this size, victims come from the small queue first. */
   #smallBytes(): number {
     return this.#segments.bytes * Math.max(smallShare, this.#model?.youngShare ?? 0);
   }
 
-  /** The small queue's part of the cache, including what the main queue never used. */
+  /** The small queue's actual share, including capacity that the main queue has not claimed. */
   get youngShare(): number {
     const { young: fresh, bytes } = this.#segments;
     return fresh.bytes / Math.max(1, bytes);
@@ -50,7 +50,7 @@ export class S3FifoRule implements Rule {
   insert(item: Handle): void {
     const segments = this.#segments;
     const ghosts = this.#ghosts;
-    // Only the keys that leave the small queue are remembered.
+    // Only keys evicted from the small queue become ghosts.
     ghosts.limit(0, (segments.size + 1) * ghostShare);
     ghosts.limit(1, 0);
     const isKnown = ghosts.take(segments.items.keyHash(item), 0);
@@ -78,7 +78,7 @@ export class S3FifoRule implements Rule {
     let fresh = segments.young.coldest;
     let old = segments.firstOld(retained);
     let passes = 0;
-    // With many victims, more items may be passed over.
+    // Each victim raises the skip limit by one.
     let skipsLeft = skipsMax;
     while (fresh !== none || old !== none) {
       let item: Handle;

@@ -47,8 +47,7 @@ export class SegmentedOrder implements PolicyOrder {
   }
 
   /**
-   * Sizes the tables for this many items, which are added next with all their requests. While the
-   * tables grow, the counts of different keys become inaccurate.
+   * Presizes the sketch before a bulk insert, since growing it later makes the counts inaccurate.
    */
   expect(items: number): void {
     if (this.#hasSketch()) this.context.sketch.ensure(items);
@@ -168,7 +167,7 @@ export class SegmentedOrder implements PolicyOrder {
     return this.#needs.sketch && (!this.#isLarge || this.rule.usesGhosts !== true);
   }
 
-  /** Makes room in the tables for another item, and counts its requests. */
+  /** Grows the tables for another item, and counts its requests. */
   #prepare(item: Handle, requests: number): void {
     const { ghosts, sketch, segments } = this.context;
     const isLarge = segments.size >= largeItems;

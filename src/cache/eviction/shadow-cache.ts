@@ -51,7 +51,7 @@ export class ShadowCache<Order extends EvictionOrder = SegmentedOrder> implement
     return this.#colder.length * entryBytes + this.order.tableBytes;
   }
 
-  /** Handles a request for a key with an item of this size. Returns whether the key was there. */
+  /** Simulates a request for an item of this size. Returns whether it was a hit. */
   request(hash: number, bytes: number, capacity: number, keysMax = this.#keysMax): boolean {
     const entry = this.find(hash);
     if (entry !== none) {
@@ -74,7 +74,7 @@ export class ShadowCache<Order extends EvictionOrder = SegmentedOrder> implement
     if (this.size < this.#keysMax && !this.has(hash)) this.order.seed(this.#add(hash, bytes), 1);
   }
 
-  /** The key with this hash; {@link none} without one. */
+  /** Returns the entry with this hash, or {@link none}. */
   find(hash: number): Handle {
     let item = this.#index[this.#bucket(hash)]!;
     while (item !== none && this.#hashes[item] !== hash) item = this.#chain[item]!;

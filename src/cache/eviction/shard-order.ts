@@ -37,7 +37,7 @@ export class ShardOrder {
   #isEvictableByOthers = false;
   /** Whether the shard's own order selects victims. On a backup it only tracks items. */
   #choosesVictims = false;
-  /** Whether the replica has been dropped, in which case its own order is discarded whole. */
+  /** Whether the replica has been dropped, in which case its own order is discarded. */
   #isRetired = false;
   /** How many of its items are in the node's order. */
   shared = 0;
@@ -67,7 +67,7 @@ export class ShardOrder {
     return this.#isEvictableByOthers;
   }
 
-  /** The node's order. Only for a replica that has had an item. */
+  /** The node's order. Available after the first item was added. */
   get node(): NodeOrder {
     assert(this.#node !== undefined, "a namespace with items has the node's order");
     return this.#node;
@@ -99,7 +99,7 @@ export class ShardOrder {
     this.#isRetired = true;
   }
 
-  /** Adds a new item. @param isRequested false means that it was only copied */
+  /** Adds a new item. `isRequested` is false if it was only replicated. */
   insert(item: Handle, isRequested: boolean): void {
     const order = this.#shares ? this.#enterNode(item) : this.#enterOwn();
     if (isRequested) order.insert(item);
@@ -125,7 +125,7 @@ export class ShardOrder {
     if (this.#items.isShared(item)) {
       this.shared--;
       this.#items.setShared(item, false);
-      // Another primary's choice of victims says nothing about this order's ranking.
+      // Another primary's choice of victims does not reflect this order's ranking.
       const isChosen = evicted && this.#isEvictableByOthers;
       this.node.order.remove(item, isChosen);
       if (isChosen) this.node.evictions++;
@@ -135,7 +135,7 @@ export class ShardOrder {
     }
   }
 
-  /** Passes an item to the namespace of a new shard. In the node's order it keeps its place. */
+  /** Moves an item to a new shard's order, preserving its position in the node's order. */
   transfer(item: Handle, to: ShardOrder): void {
     if (to.#shares && this.#items.isShared(item)) {
       this.shared--;
@@ -196,7 +196,7 @@ export class ShardOrder {
     this.#own.visit(visit);
   }
 
-  /** The first and about the last item that its own order would evict; `none` without any. */
+  /** The first item that its own order would evict, or `none`. */
   coldestOwn(): Handle {
     let first = none;
     if (this.#own.size === 0) return first;
@@ -237,7 +237,7 @@ export class ShardOrder {
     if (isWanted) this.#own.visitHottest(visit);
   }
 
-  /** Hashes of the most used keys. Some may be gone, or belong to other shards. */
+  /** Hashes of the most used keys. Some may have been removed, or belong to other shards. */
   mostUsed(): readonly number[] {
     return [...(this.shared > 0 ? this.node.order.mostUsed() : []), ...this.#own.mostUsed()];
   }

@@ -64,7 +64,7 @@ export class TinyLfuRule implements Rule {
   }
 
   /**
-   * Protects the items of another rule until they had a chance to be requested. Under cyclic
+   * Protects the items of another rule until they have had a chance to be requested. Under cyclic
    * access, each new item would otherwise replace the one that comes next.
    */
   takeOver(from: Rule): void {

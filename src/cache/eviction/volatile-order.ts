@@ -1,5 +1,5 @@
 // The eviction policies `volatile-lru` and `volatile-lfu`. Items without a TTL are kept in a list
-// of their own, so that choosing a victim never passes over them.
+// of their own, so that choosing a victim never has to skip them.
 
 import { assert } from "../../base/assert.js";
 import type { AccessBuffer } from "./access-buffer.js";

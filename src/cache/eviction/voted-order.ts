@@ -189,8 +189,8 @@ export class VotedOrder implements EvictionOrder {
   }
 
   /**
-   * The next item that the rule with most weight would evict. Its shadow still has to evict one for
-   * the request that needs the room.
+   * The next victim of the highest-weighted rule, whose shadow cache has not yet evicted for the
+   * current request.
    */
   #nextOfHeaviest(): Handle {
     let next = none;

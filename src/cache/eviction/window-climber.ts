@@ -1,5 +1,5 @@
 // Finds the best window size for W-TinyLFU by hill climbing: it changes the size, compares the hit
-// ratio, and continues or turns back. Source: Einziger, Eytan, Friedman, Manes, "Adaptive Software
+// ratio, and continues or reverses. Source: Einziger, Eytan, Friedman, Manes, "Adaptive Software
 // Cache Management" (Middleware 2018), with the constants of the Caffeine library.
 // Hot path: bench:hit-ratio.
 
@@ -10,13 +10,13 @@ const stepShare = 0.0625;
 const decay = 0.98;
 /** If the hit ratio changes by this much, the search starts again. */
 const restartChange = 0.05;
-/** Requests between two steps, for each item of the cache. */
+/** Requests between two steps, per cached item. */
 const requestsPerItem = 10;
 
 /** The window's share of a cache. */
 export class WindowClimber {
   #share = windowShare;
-  /** Negative at first: a small window is right more often, and it is at its smallest already. */
+  /** Initially negative, since a small window suits most workloads. */
   #step = -stepShare;
   #hits = 0;
   #requests = 0;

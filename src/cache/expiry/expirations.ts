@@ -6,7 +6,7 @@ import type { Sequence, ShardTime } from "../../model/ids.js";
 
 /**
  * The expiry of a negative entry. It is before every real expiry, since a shard's time begins at 1.
- * So no read hits the entry, and its grace determines how long it is valid.
+ * So no read hits the entry, and its grace period determines how long it is valid.
  */
 export const neverFresh = 1 as ShardTime;
 
@@ -45,7 +45,7 @@ export class Expirations {
     }
   }
 
-  /** Takes over another replica's state, in which nothing expired by a record after `sequence`. */
+  /** Loads another replica's state, in which nothing expired by a record after `sequence`. */
   load(time: ShardTime, sequence: Sequence): void {
     this.through = time;
     this.passedAt = sequence;

@@ -33,7 +33,7 @@ export const softMarks = struct({
   distrusted: since(2, optional(softMark), undefined),
   /** The mark for an outage after which only tagged and loaded items were distrusted. */
   loadedDistrusted: since(4, optional(softMark), undefined),
-  /** The latest soft gap of a link, which spares rate limits. */
+  /** The latest soft gap of a link, which exempts rate limits. */
   gap: since(5, optional(softMark), undefined),
 });
 type SoftMarks = ValueOf<typeof softMarks>;
@@ -129,7 +129,7 @@ export class SoftStamps implements SoftMarks {
     return [...this.#tags];
   }
 
-  /** Replaces everything by another replica's state. */
+  /** Replaces the state with another replica's. */
   load({ whole, forgotten, tags, distrusted, loadedDistrusted, gap }: SoftMarks): void {
     this.gap = gap;
     this.whole = whole;

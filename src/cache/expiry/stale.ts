@@ -27,7 +27,7 @@ export function staleness(
     // A negative entry is never served stale, since the origin may now have the value.
     if (isOver || items.expiresAt(item) === neverFresh) return "miss";
   }
-  // Without a grace, an item ends with its expiry, even before a TIME record.
+  // Without a grace period, an item misses on expiry, even before a TIME record.
   if (items.endsAt(item) <= now && items.expiresAt(item) !== 0) return "miss";
   return items.expiresAt(item) === neverFresh ? "negative" : "stale";
 }

@@ -13,7 +13,7 @@ const alive = 0 as Sequence;
 export type NamespaceStamps = {
   /** The last invalidation of the whole namespace: by record, generation or first config. */
   readonly all: Sequence;
-  /** A later invalidation that spared items without a TTL; 0 if none. */
+  /** A later invalidation that exempted items without a TTL; 0 if none. */
   readonly expiring: Sequence;
   /** If `all` comes from a link's gap, the last invalidation that did not; otherwise 0. */
   readonly beforeGaps: Sequence;
@@ -42,7 +42,7 @@ export class InvalidationStamps implements NamespaceStamps {
   floorRaisedAt = 0 as Sequence;
   newest = 0 as Sequence;
   forgotten = 0 as Sequence;
-  /** The namespace's first config. Tables lack it, so it is unknown after a snapshot. */
+  /** The sequence of the namespace's first config. Not serialized, so unknown after a snapshot. */
   createdAt: Sequence | undefined = undefined;
   /**
    * The invalidation before `all`. Items that it invalidated may be freed once it is acknowledged,
@@ -50,8 +50,8 @@ export class InvalidationStamps implements NamespaceStamps {
    */
   #allBefore = 0 as Sequence;
   /**
-   * The mark for a tagged item that has passed all invalidations so far: `newest`, or more after a
-   * rewind. Earlier marks may then be higher than records that the replica did not have yet.
+   * The mark for a tagged item that has survived all invalidations so far. It equals `newest`, but
+   * is raised after a rewind, when existing marks may exceed the sequences of new records.
    */
   #survivor = 0 as Sequence;
   readonly #owner: TagOwner;
@@ -112,7 +112,7 @@ export class InvalidationStamps implements NamespaceStamps {
     if (stamp > this.forgotten) this.forgotten = stamp;
   }
 
-  /** Replaces this by another replica's state. The stamps of tags are loaded separately. */
+  /** Replaces the state with another replica's. Tag stamps are loaded separately. */
   load(from: NamespaceStamps): void {
     this.all = from.all;
     this.expiring = from.expiring;
@@ -135,7 +135,7 @@ export class InvalidationStamps implements NamespaceStamps {
 
   /**
    * The earliest known record that invalidated the item, or 0 while it is alive. A tagged item
-   * remembers the last invalidation that it survived, so the common case is a single comparison.
+   * caches the last invalidation that it survived, so the common case is a single comparison.
    */
   invalidatedBy(items: ItemLayout, item: Handle): Sequence {
     const stamp = items.stamp(item);
@@ -191,8 +191,8 @@ export class InvalidationStamps implements NamespaceStamps {
 }
 
 /**
- * The last delete in each bucket of keys. It refuses fills whose load began before the delete. Keys
- * that share a bucket may be refused unnecessarily, but never accepted wrongly.
+ * The last delete in each bucket of keys. Used to reject fills whose load began before the delete.
+ * Keys that share a bucket may be rejected unnecessarily, but never accepted wrongly.
  */
 export class KeyStamps {
   readonly #buckets: number;

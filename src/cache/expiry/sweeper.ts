@@ -24,7 +24,7 @@ export class Sweeper {
   readonly #state: ShardState;
   /** The highest acknowledged sequence. */
   #acked = 0 as Sequence;
-  /** The value of `#acked` at the start of the present or last pass. */
+  /** The value of `#acked` at the start of the current or last pass. */
   #ackedAtBegin = 0 as Sequence;
   #clearedTo = 0 as Sequence;
   /** The cursor of the current pass; undefined between passes. */
@@ -81,7 +81,7 @@ export class Sweeper {
     this.#sweepInvalidated(budgetSweepItems);
   }
 
-  /** Checks about `max` more items for dead ones, because memory for tags is short. */
+  /** Checks about `max` more items for dead ones, because the tag table is nearly full. */
   expedite(max: number): void {
     if (!this.#isPaused()) this.#sweepInvalidated(max);
   }
@@ -93,7 +93,7 @@ export class Sweeper {
     return isPaused;
   }
 
-  /** Starts again after the tables were replaced, or everything was removed. */
+  /** Resets the sweeper after the tables were replaced, or everything was removed. */
   restart(): void {
     this.#acked = 0 as Sequence;
     this.#clearedTo = 0 as Sequence;

@@ -15,7 +15,7 @@ export function dueUnit(expiresAt: number): number {
   return Math.ceil(expiresAt / dueUnitMs);
 }
 
-/** The stored value for a unit: the number of units after the base. 1 = then or earlier. */
+/** The stored value for a unit: the number of units after the base, clamped to at least 1. */
 export function columnOf(unit: number, base: number): number {
   return Math.min(columnMax, Math.max(1, unit - base));
 }

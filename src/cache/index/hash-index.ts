@@ -31,7 +31,7 @@ function widthAt(depth: number): number {
   return hashes / (1 << depth);
 }
 
-/** Finds items by the hash of their names. Several items may share a hash. */
+/** Finds items by the hash of their keys. Several items may share a hash. */
 export class HashIndex {
   readonly #items: IndexedItems;
   readonly #table: SegmentTable;
@@ -273,7 +273,7 @@ export class HashIndex {
     }
   }
 
-  /** Visits each segment at most once, and fills `#found` with up to `max` expired items. */
+  /** Visits each segment at most once, and fills `#matches` with up to `max` expired items. */
   #findDue(now: number, unit: number, max: number, slotsMax: number): void {
     const table = this.#table;
     const matches = this.#matches;
@@ -281,7 +281,7 @@ export class HashIndex {
     let slots = slotsMax;
     let due = neverDue;
     let from = this.#dueFrom;
-    // If the first segment was begun in the middle, it is searched again at the end.
+    // If the search started mid-segment, that segment is revisited at the end.
     for (
       let i = 0;
       i < this.#segmentCount || (i === this.#segmentCount && matches.length === 0);

@@ -7,7 +7,7 @@ import { IndexPages, pageSlots } from "./slot-pages.js";
 
 /** The words per record: one CPU cache line. */
 const recordWords = 16;
-/** Pages that a record lists. A crowded segment lists further pages in another record. */
+/** The pages listed per record. A larger segment continues in an overflow record. */
 const recordPages = 14;
 const linkWord = 15;
 const depthBits = 5;
@@ -20,9 +20,7 @@ export let moving = new Uint32Array(4096);
 
 /** A segment is identified by the offset of its record. */
 export class SegmentTable {
-  /**
-   * For each segment: its home slot count and depth, its pages, and the record with further pages.
-   */
+  /** For each segment: its home slot count and depth, its pages, and its overflow record. */
   records = new Uint32Array(2 * recordWords);
   /** The number of items in each segment, by {@link SegmentTable.row}. */
   sizes = new Uint32Array(2);
@@ -127,7 +125,7 @@ export class SegmentTable {
     }
   }
 
-  /** Gives a segment at least this many pages, and the entries `from` to `to` of `moving`. */
+  /** Resizes a segment to at least `pagesMin` pages, and fills it from `moving[from, to)`. */
   fill(segment: number, pagesMin: number, from: number, to: number): void {
     let pages = pagesMin;
     while (!this.#fits(segment, pages, from, to)) pages++;
@@ -185,7 +183,7 @@ export class SegmentTable {
     this.#pageCounts[row] = pages;
   }
 
-  /** The word that lists a page, in a segment's record or one of its further records. */
+  /** The word that lists a page, in a segment's record or one of its overflow records. */
   #pageWord(segment: number, index: number): number {
     let record = segment;
     let page = index;

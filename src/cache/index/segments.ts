@@ -9,14 +9,16 @@ import type { IndexedItems } from "./indexed-items.js";
 import { moving, type SegmentTable } from "./segment-table.js";
 import { pageSlots } from "./slot-pages.js";
 
-/** The load at which a segment gets another page. */
+/** The load factor at which a segment gets another page. */
 const loadMax = 0.92;
-/** A segment with more pages than this could not be split, since its hashes are too close. */
+/** The size at which a segment splits. It grows further only if its hashes are too clustered. */
 const pagesMax = 13;
 /** A shrinking segment checks its number of pages after this many items. */
 const sizeStep = 32;
 const lastInPage = pageSlots - 1;
-/** An expiry further ahead than this means that the index does not know the current time yet. */
+/**
+ * An expiry further ahead than this means that the index has not been given the current time yet.
+ */
 const unitsAheadMax = 2 * columnMax;
 
 /** The pages needed for this many items. */
@@ -197,8 +199,8 @@ export class IndexSegments {
 
   /**
    * Adds items with expiresAt ≤ now to `out`, starting at a tag, until it has `max`. Returns the
-   * tag to continue from, or -1 at the end. If it began at tag 0 and found nothing, the segment
-   * then knows exactly when the next item expires.
+   * tag to continue from, or -1 at the end. If it began at tag 0 and found nothing, it also updates
+   * the segment's next expiry.
    */
   collectDue(segment: number, now: number, from: number, out: Handle[], max: number): number {
     const { table } = this;
@@ -312,7 +314,7 @@ export class IndexSegments {
     return columnOf(unit, bases[row]!);
   }
 
-  /** Converts all stored expiries to another base. Those beyond the column are stored too early. */
+  /** Converts all stored expiries to another base. Out-of-range values are clamped. */
   #rebase(segment: number, base: number): void {
     const { table } = this;
     const row = table.row(segment);

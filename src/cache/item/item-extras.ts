@@ -2,8 +2,8 @@
 // fields of model/data-record.ts, and an epoch or load sequence number (stamp) that does not fit
 // into the item's header. By offset:
 //
-//   0 charge (u32)   4 number of tags   5 what a tagged item survived (f64, only with tags)
-//   then varints: epoch, stamp back; then the tags; then the optional fields
+//   0 charge (u32)   4 number of tags   5 last invalidation survived (f64, only with tags)
+//   then varints: epoch, stamp delta; then the tags; then the optional fields
 
 import { Reader, Writer } from "../../base/binary.js";
 import { pooledCopy } from "../../base/byte-pool.js";
@@ -124,7 +124,7 @@ export function setSurvived(bytes: Uint8Array, at: number, sequence: Sequence): 
   for (let i = 0; i < 8; i++) bytes[at + survivedOffset + i] = floatBytes[i]!;
 }
 
-/** When an item with these contents may be removed: expiry and grace; 0 means never. */
+/** When an item with these contents may be removed: expiry plus grace period; 0 means never. */
 export function endOf({ expiresAt, graceMs }: ItemContent): number {
   return expiresAt === 0 ? 0 : expiresAt + graceMs;
 }

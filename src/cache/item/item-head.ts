@@ -3,8 +3,8 @@
 //
 //   0 key length (u16)   2 value length (u16)   4 hash of the key (u32)
 //
-// The hash is kept since computing it again for all items of a segment takes long. Pieces have the
-// value's length elsewhere (large-items.ts).
+// The hash is stored because rehashing long keys would slow down index splits. Large items store
+// the value length elsewhere (large-items.ts).
 
 /** The longest key and value whose lengths fit the header. */
 export const shortKeyMax = 2 ** 7 - 1;
@@ -20,7 +20,7 @@ const keyLengthMax = 65_536;
 const head = new Uint8Array(headBytes);
 const headView = new DataView(head.buffer);
 
-/** Valid until the next call: a new array would cost a fifth of storing the item. */
+/** The result is valid until the next call: allocating would add 20% to the cost of a store. */
 export function itemHead(keyLength: number, valueLength: number, hash: number): Uint8Array {
   headView.setUint16(0, keyLength, true);
   headView.setUint16(2, valueLength, true);

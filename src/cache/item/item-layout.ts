@@ -6,12 +6,12 @@
 //   0 colder   1 hotter                        the policy's neighbours
 //   2 version, low half                        3 expires, low half
 //   4 owner 18 | key length 7 | expires high 7
-//   5 value length 9 | epoch 6 | stamp back 5 | shared 1 | read 1 | policy's mark 8 | two flags
+//   5 value length 9 | epoch 6 | stamp delta 5 | shared 1 | read 1 | policy's mark 8 | two flags
 //
-// "epoch" is a code for the version's high half (epoch-codes.ts), and "stamp back" the difference
-// from the stamp to the version. If one of them does not fit, the extras have both. A key length of
+// "epoch" is a code for the version's high half (epoch-codes.ts), and "stamp delta" the difference
+// from the stamp to the version. If one of them does not fit, the extras hold both. A key length of
 // 0 means that the lengths are in a head before the key (item-head.ts). The value length is then 1
-// for a large item, whose contents are elsewhere. The time of writing follows from the version
+// for a large item, whose contents are elsewhere. The write time is derived from the version
 // (write-times.ts).
 
 import type { Writer } from "../../base/binary.js";
@@ -258,7 +258,7 @@ export class ItemLayout implements SharedItems {
     return true;
   }
 
-  /** Whether the item has this owner and key. If so, remembers the key's hash. */
+  /** Whether the item has this owner and key. If so, caches the key's hash. */
   matches(item: Handle, owner: number, key: Uint8Array, hash: number): boolean {
     const at = (item & slotMask) << 1;
     const word = this.#words[item >>> regionShift]![at + 4]!;
@@ -422,7 +422,7 @@ export class ItemLayout implements SharedItems {
     words[at + 4] = (words[at + 4]! & ~expiresMask) | Math.floor(optionalFields / half);
   }
 
-  /** When its grace ends, so that it may be removed; 0 means never. */
+  /** The end of the item's grace period, after which it may be removed; 0 means never. */
   endsAt(item: Handle): ShardTime {
     const expiresAt = this.expiresAt(item);
     if (expiresAt === 0 || !this.hasExtras(item)) return expiresAt;
@@ -542,7 +542,7 @@ export class ItemLayout implements SharedItems {
     return { expiresAt: this.expiresAt(item), tags, insync: this.insync(item), ...optionalFields };
   }
 
-  /** The contents in the form for another replica. The value is valid until any item changes. */
+  /** The item's fields, for replication. The value is valid until any item changes. */
   fields(item: Handle): StoredFields {
     const { tags, optionalFields } = this.extras(item);
     this.locate(item);

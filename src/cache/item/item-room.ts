@@ -81,7 +81,7 @@ export class ItemRoom {
     return this.#more.covers(contents);
   }
 
-  /** Keeps the current group's reservations from other writes, until they are released. */
+  /** Detaches the current group's reservations, so that other writes cannot use or release them. */
   detach(): Reservations {
     this.#detached.add(this.#more);
     return this.exchange(new Reservations());

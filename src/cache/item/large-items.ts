@@ -1,7 +1,7 @@
 // Stores and reads items that are too large for one memory block (slot), as a chain of blocks
 // (pieces). Such an item's own slot has three words after its header:
 //
-//   6 the first of its pieces    7 value length    8 where in the pieces the value begins
+//   6 the first of its pieces    7 value length    8 offset of the value in the pieces
 //
 // The pieces contain head, key, extras and value, so the first has the parts that are read often.
 

@@ -3,7 +3,7 @@
 //
 // A piece begins like an item, with words of which three are used:
 //
-//   0 what is before it: a piece, or the item   1 the piece behind it   4 zero, as no item has
+//   0 previous piece, or the item   1 next piece   4 zero, which distinguishes it from an item
 
 import { type Handle, none } from "../eviction/item-access.js";
 import type { Arena } from "../memory/arena.js";

@@ -34,7 +34,7 @@ export class Reservations {
     }
   }
 
-  /** Whether there are many, including one for each of these content sizes. */
+  /** Whether each of these content sizes is reserved. Always false below the indexing threshold. */
   covers(contents: Iterable<number>): boolean {
     const free = this.#index?.free.slot;
     if (free === undefined) return false;

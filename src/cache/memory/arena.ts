@@ -13,8 +13,8 @@ export type ArenaOptions = {
   /** The memory limit in bytes. Default: no limit. */
   readonly bytesMax?: number;
   /**
-   * Bytes of a page: a power of two from 1 KiB to 256 KiB, the default. Smaller pages suit small
-   * caches. `slotBytesMax` and the most that all slots may take (31 GiB) shrink with them.
+   * The page size: a power of two from 1 KiB to 256 KiB, the default. Smaller pages suit small
+   * caches. `slotBytesMax` and the addressable total (31 GiB) shrink with them.
    */
   readonly pageBytes?: number;
   /** Allocates zeroed memory, or returns undefined on failure. Defaults to the system allocator. */
@@ -23,14 +23,14 @@ export type ArenaOptions = {
   readonly isStocked?: boolean;
 };
 
-/** The most that handles can address with pages of the default size, in whole GiB. */
+/** The addressable memory with the default page size, rounded down to GiB. */
 export const arenaBytesMax = 31 * 1024 ** 3;
 
 const pageBytesMin = 1024;
 const pageBytesMax = 256 * 1024;
 
 /**
- * Slots of bytes. A slot's handle is its address: `handle >>> 22` is its region, and `handle &
+ * A slab allocator. A slot's handle is its address: `handle >>> 22` is its region, and `handle &
  * 0x3fffff` its offset there in units of 8 bytes.
  */
 export class Arena {
@@ -73,8 +73,8 @@ export class Arena {
   }
 
   /**
-   * The smallest slot of at least `bytes`, from 0 to `slotBytesMax`, with arbitrary contents.
-   * `none` means that the limit is reached, or the system has no memory.
+   * Allocates the smallest slot of at least `bytes` (0 to `slotBytesMax`), uninitialized. `none`
+   * means that the limit is reached, or the system has no memory.
    */
   allocate(bytes: number): Handle {
     assert(bytes <= this.slotBytesMax, "a slot is at most slotBytesMax");

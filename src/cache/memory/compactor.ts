@@ -5,7 +5,7 @@ import { type Handle, none } from "../eviction/item-access.js";
 import { type Regions, regionPagesMax } from "./regions.js";
 import type { SlotPages } from "./slot-pages.js";
 
-/** Each size class keeps one page of free slots, plus one slot per this many. */
+/** Each size class keeps one page of free slots, plus one per this many pages. */
 const slotsPerSpare = 128;
 
 /** Called after the slot `from` was copied to `to`. It must not allocate or free anything. */
@@ -80,7 +80,7 @@ export class Compactor {
     }
   }
 
-  /** A new place for a slot. The slots of a region may need a new page. */
+  /** Allocates a destination slot. Evacuating a region may open a new page. */
   #takeSlot(sizeClass: number): Handle {
     const slot = this.#pages.take(sizeClass);
     if (slot !== none || !this.#regions.isEvacuating || !this.#pages.open(sizeClass)) return slot;

@@ -7,7 +7,7 @@ export type AllocateBuffer = (bytes: number) => ArrayBuffer | undefined;
 /** The preallocation limit. More would delay startup, since V8 collects after every GiB or two. */
 const preallocatedBytesMax = 4 * 1024 ** 3;
 
-/** Counts the bytes held and never grows them beyond the limit. */
+/** Tracks committed bytes and enforces the limit. */
 export class HeldMemory {
   readonly #bytesMax: number;
   readonly #allocate: AllocateBuffer;
@@ -53,8 +53,8 @@ export class HeldMemory {
 
   /**
    * Allocates buffers of this size for the whole limit, which reserves address space but commits no
-   * memory. V8 collects the whole heap after every 64 MB of new buffers, and would do so all
-   * through a move.
+   * memory. V8 collects the whole heap after every 64 MB of new buffers, and would do so throughout
+   * a replica transfer.
    */
   preallocate(bytes: number): void {
     this.#bufferBytes = bytes;
@@ -71,7 +71,7 @@ export class HeldMemory {
 
   /**
    * Frees a buffer's memory soon, which would otherwise wait minutes for a full garbage collection:
-   * the transfer makes it young garbage, which the next small collection frees.
+   * the transfer makes it young garbage, which the next minor collection frees.
    */
   freeBuffer(buffer: ArrayBufferLike): void {
     // V8 measures this threshold from the low-water mark, so allocate the replacement first.

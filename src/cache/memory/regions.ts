@@ -10,7 +10,7 @@ export const regionPagesMax = 128;
 /** Handles have ten bits for the region. There is no region 0, so that no slot has address 0. */
 const regionCount = 1024;
 
-/** Free pages that are always kept, so that memory is not allocated and freed with single items. */
+/** Free pages that are always kept, so that memory is not allocated and freed for single items. */
 const sparePages = 4;
 
 /** In addition, one spare page is kept per this many used pages. */
@@ -19,7 +19,7 @@ const usedPerSpare = 64;
 type Region = {
   readonly pages: number;
   used: number;
-  /** The number of pages, from the lowest on, that were ever used and so have memory. */
+  /** The number of pages, from the lowest on, that were ever used and so are committed. */
   touched: number;
   /** 1 for each page in use. */
   readonly taken: Uint8Array;
@@ -152,7 +152,7 @@ export class Regions {
     return region;
   }
 
-  /** Whether more pages are free than are worth keeping. */
+  /** Whether the free pages exceed the spare allowance. */
   #isWasteful(): boolean {
     return this.#touched - this.#used > sparePages + this.#used / usedPerSpare;
   }

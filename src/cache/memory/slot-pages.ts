@@ -98,7 +98,7 @@ export class SlotPages {
     return ((slot >>> 22) << 7) | ((slot & 0x3fffff) >>> this.#pageShift);
   }
 
-  /** Divides a free page into slots of the class; false means no memory. */
+  /** Divides a free page into slots of the class. Returns false if out of memory. */
   open(sizeClass: number): boolean {
     const page = this.#regions.take();
     if (page === 0) return false;
@@ -144,8 +144,8 @@ export class SlotPages {
   }
 
   /**
-   * A page to empty, of the class with the most free slots beyond what is worth keeping (one page
-   * in `pagesPerSpare`); 0 means none. The page's slots fit into others of its class.
+   * Picks a page to evacuate from the class with the most free slots beyond its spare allowance
+   * (one page in `pagesPerSpare`); 0 means none. The page's slots fit into others of its class.
    */
   sparse(pagesPerSpare: number): number {
     let max = 1;

@@ -7,7 +7,7 @@ import type { Sequence } from "../../model/ids.js";
 export type TagChange = {
   readonly sequence: Sequence;
   readonly number: number;
-  /** The stamps before and after the change; 0 = none. */
+  /** The stamps before and after the change; 0 means none. */
   readonly before: Sequence;
   readonly after: Sequence;
 };

@@ -1,15 +1,15 @@
-// The recently invalidated tags of all namespaces and shards on a node. Each text is stored once,
-// outside the heap, and has a small number. Every primary sees every tag, so without this a node
-// would store one copy of the text for each shard. Hot path: bench:tags.
+// Interns the recently invalidated tags of all namespaces and shards on a node. Each is stored
+// once, off-heap, and identified by a small number. Every primary sees every tag, so without this a
+// node would store one copy of the text for each shard. Hot path: bench:tags.
 
 import { assert } from "../../base/assert.js";
 import { hashRange } from "../../base/hash.js";
 import type { NamespaceId } from "../../model/ids.js";
 
-/** The namespace of a tag. Equal texts in two namespaces are two tags. */
+/** The namespace of a tag. Equal strings in different namespaces are distinct tags. */
 export type TagOwner = {
   readonly id: NamespaceId;
-  /** The start value for the hashes of its tags. */
+  /** The hash seed for its tags. */
   readonly seed: number;
 };
 
@@ -39,10 +39,10 @@ export class TagNames {
   #size = 0;
   /** The memory for the stamps and filters of all shards, which they report here. */
   stampBytes = 0;
-  /** How many tags have ever been given a number. */
+  /** The cumulative number of tags interned. */
   added = 0;
 
-  /** The number of tags that have a number. */
+  /** The number of tags currently interned. */
   get size(): number {
     return this.#size;
   }
@@ -54,7 +54,7 @@ export class TagNames {
     return own + this.stampBytes;
   }
 
-  /** The number of the tag in `bytes` from `start` up to `end`; 0 = it has none. */
+  /** The number of the tag in `bytes` from `start` up to `end`, or 0 if not interned. */
   find(owner: TagOwner, bytes: Uint8Array, start = 0, end = bytes.length): number {
     if (this.#size === 0) return 0;
     const hash = hashRange(bytes, start, end, owner.seed);
@@ -222,7 +222,7 @@ export class TagNames {
     return start;
   }
 
-  /** Moves the texts in use to a new buffer with the same amount of free space. */
+  /** Moves the texts in use to a new buffer of twice the required size. */
   #compact(more: number): void {
     const before = this.#texts;
     const texts = new Uint8Array(Math.max(textsMin, 2 * (this.#textsUsed + more)));

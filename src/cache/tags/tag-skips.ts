@@ -63,7 +63,7 @@ export class TagSkips implements TagSkipping {
     this.#all = noSequence;
   }
 
-  /** Call it for every item that is written. */
+  /** Call this for every item that is written. */
   written({ seed }: TagOwner, tags: readonly string[]): void {
     if (this.#filter === undefined && this.#next === undefined) return;
     for (const tag of tags) {
@@ -109,7 +109,7 @@ export class TagSkips implements TagSkipping {
     this.skippedAt = last;
   }
 
-  /** The sequence of a skip that may have followed a load's stamp; 0 = there is none. */
+  /** The sequence of a skip that may have followed a load's stamp, or 0 if none. */
   tooLateFor(owner: TagOwner, stamp: number, tags: readonly string[]): number {
     if (tags.length === 0 || stamp > this.skippedAt) return 0;
     // ⚑ forgotten-skips-outdate-loads

@@ -42,12 +42,12 @@ export class TagStamps {
   #settled = new Map<number, Sequence>();
   /** The first invalidation of each minute, for as long as loads may take. */
   #marks: { readonly time: number; readonly sequence: Sequence }[] = [];
-  /** The newest stamp at times when the node had seen `added` tags. */
+  /** The newest stamp at the point when the node had interned `added` tags. */
   #generations: { readonly added: number; readonly stamp: Sequence }[] = [];
   #newest = none;
   /** Loads that began at or before this sequence have timed out, or their tags were evicted. */
   #outdated = none;
-  /** Stamps up to this sequence are discarded once nothing needs them; 0 = unknown. */
+  /** Stamps up to this sequence are discarded once nothing needs them; 0 if unknown. */
   #discardable = none;
 
   constructor(names: TagNames) {
@@ -59,12 +59,12 @@ export class TagStamps {
     return this.#size;
   }
 
-  /** The last invalidation of a tag; 0 = none, or forgotten. */
+  /** The last invalidation of a tag; 0 if none or discarded. */
   of(owner: TagOwner, tag: string): Sequence {
     return this.at(this.#names.find(owner, utf8(tag)));
   }
 
-  /** The stamp of the tag with this number; 0 = none. */
+  /** The stamp of the tag with this number; 0 if none. */
   at(number: number): Sequence {
     const page = this.#pages[Math.floor(number / pageStamps)];
     return (page === undefined ? none : page[number % pageStamps]!) as Sequence;
@@ -160,7 +160,7 @@ export class TagStamps {
   /**
    * The sequence up to which stamps may be discarded once all items that they invalidated are
    * freed, because earlier loads have timed out, or because the shard or the node has too many
-   * tags. 0 = none.
+   * tags. Returns 0 if there are none.
    */
   discardable(max: number, nodeMax = Number.POSITIVE_INFINITY): Sequence {
     this.#age(nodeMax);
@@ -215,7 +215,7 @@ export class TagStamps {
     this.#discardable = none;
   }
 
-  /** Takes over everything from another shard on this node. This one must be empty. */
+  /** Copies the state of another shard on this node. This one must be empty. */
   inherit(from: TagStamps): void {
     from.#each((number, stamp) => this.#set(number, stamp));
     for (const change of from.#changes) {

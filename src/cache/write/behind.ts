@@ -76,7 +76,7 @@ function checkChange(change: BehindRequest["change"]): RequestRefusal | undefine
 }
 
 /**
- * Whether the cache knows the origin's current or pending value. A clean item from before the fence
+ * Whether the cache holds the origin's current or pending value. A clean item from before the fence
  * may predate a change that the shard sent before it lost data.
  */
 function hasBase({ state, namespace, now }: Decision, { present, live }: Target): boolean {

@@ -13,7 +13,7 @@ import type { Namespace } from "../namespace.js";
 import type { ShardState } from "../shard-state.js";
 import { expiresAt } from "./ttl.js";
 
-/** A key's hash and present item. */
+/** A key's hash and current item. */
 export type Target = {
   readonly hash: number;
   /** The current item, even if dead or expired, since its memory becomes free. */
@@ -103,7 +103,7 @@ export class Decision {
 
   /**
    * The response to a write whose condition does not hold.
-   * @param lateBy the record that has made its value outdated; 0 means none
+   * @param lateBy the record that made its value stale, or 0
    */
   notMet(target: Target, insync: boolean, lateBy = 0): Evaluation {
     const { items } = this.state;

@@ -111,7 +111,7 @@ function replayResponse(
     version,
     // ⚑ repetition-waits-for-copies
     reveals: version,
-    // The record of a touch does not say whether it shortened the TTL.
+    // The record of a touch does not indicate whether it shortened the TTL.
     insync: insync || concern === "insync" || kind === "touch",
     acceptsFewReplicas: !insync && concern !== "insync",
     result,

@@ -11,7 +11,10 @@ import type { Evaluation } from "../../model/shard-store.js";
 import { type Decision, done, type Target } from "./decision.js";
 import { decideSet, outdatedBy } from "./set.js";
 
-/** The minimum jitter of loaded values in percent, so that values loaded together expire apart. */
+/**
+ * The minimum jitter of loaded values in percent, so that values loaded together expire at
+ * different times.
+ */
 const loadedJitterPct = 10;
 
 const overtaken: MutationOutcome = { ...done, status: "CONDITION_NOT_MET" };

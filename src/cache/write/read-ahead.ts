@@ -20,10 +20,10 @@ const pagesPerBatch = 64;
 export class ReadAhead {
   readonly #ask: (request: Uint8Array) => Uint8Array;
   #bytes = 0;
-  /** Responses that have not been used yet. */
+  /** Prefetched responses that have not been consumed. */
   readonly #early = new Map<string, Fetched>();
   readonly #requested = new Set<string>();
-  /** For each expected key, the list that named it last and its index there. */
+  /** For each expected key, the list that last included it and its index there. */
   readonly #expected = new Map<string, readonly [keys: readonly Uint8Array[], at: number]>();
   /** Round trips for the pages of each key. */
   readonly #pageMisses = new Map<string, number>();

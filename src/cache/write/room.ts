@@ -145,7 +145,7 @@ function refusalFor(shortage: Shortage, { state, namespace }: Decision, growth: 
   );
 }
 
-/** The refusal of a field that nodes of an older release may not know. */
+/** Rejects a field that nodes of an older release may not support. */
 function tooNew({ rules }: ShardState, item: NewItem["item"]): Refusal | undefined {
   if (rules.clusterVersion === spokenVersions.newest) return undefined;
   const versions = { needed: rareFields.neededVersion(item), present: rules.clusterVersion };
@@ -154,7 +154,7 @@ function tooNew({ rules }: ShardState, item: NewItem["item"]): Refusal | undefin
   return refuse(code, message);
 }
 
-/** @param isPaged whether `max_item_bytes` does not apply, since no change writes all of it */
+/** @param isPaged exempts the item from `max_item_bytes`, since no change writes all of it */
 function tooLarge(decision: Decision, bytes: number, isPaged: boolean): Refusal | undefined {
   const { namespace, mayExceedLimit } = decision;
   const max = namespace.itemBytesMax(isPaged);
@@ -169,7 +169,7 @@ function tooLarge(decision: Decision, bytes: number, isPaged: boolean): Refusal 
   return refuse("ITEM_TOO_LARGE", `max_items=${maxItems} allows no items in this shard; raise it`);
 }
 
-/** A step is one record, so all that it writes must fit at the same time. */
+/** A step is one record, so all of its items must fit at the same time. */
 function exceedsBudget(
   namespace: Namespace,
   stored: Amount,

@@ -72,7 +72,7 @@ export function decideSet(
   });
 }
 
-/** The mark costs memory, and only namespaces that never evict need it. */
+/** The `isLoaded` flag costs memory, and only namespaces that never evict need it. */
 function marksLoads({ namespace, state }: Decision): boolean {
   return !namespace.evicts && state.rules.clusterVersion >= 4;
 }
@@ -93,9 +93,7 @@ export function outdatedBy(
   return Math.max(loadStamp < deleted ? deleted : 0, invalidated, softened, skipped);
 }
 
-/**
- * A set without an origin's version keeps the highest known one, to continue refusing older ones.
- */
+/** A set without a source version keeps the current one, so that older ones are still rejected. */
 function sourceVersionOf({ state }: Decision, { live }: Target, condition: SetCondition): number {
   if (condition.kind === "source-version") return condition.version;
   return live === none ? 0 : state.items.optionalFields(live).sourceVersion;

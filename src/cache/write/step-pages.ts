@@ -36,11 +36,11 @@ class Page {
   length = 0;
   edits: PageEdit[] | undefined = undefined;
   applied = 0;
-  /** Bytes that the edits take in a record. */
+  /** The encoded size of the edits. */
   editBytes = 0;
   /** The page's change in the record; undefined if it was only read. */
   change: PageChange["kind"] | undefined = undefined;
-  /** Bytes that its item was charged for it before the step. Set by the first change. */
+  /** The page's footprint before the step. Set by the first change. */
   charged = 0;
 
   constructor(number: number) {
@@ -53,7 +53,7 @@ type ReadPage = (page: Pick<Page, "number" | "handle">) => Uint8Array | undefine
 
 /** How many earlier edits are searched for one that a new edit overwrites. */
 const checkBackMax = 8;
-/** Unapplied edits of a page whose record will not contain them. */
+/** The limit on unapplied edits of a page that will be logged in full. */
 const pendingMax = 32;
 const lookupKey = pageKey(emptyBytes, 0);
 /** The overhead per edit, excluding inserted bytes. */

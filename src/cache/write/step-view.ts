@@ -53,7 +53,7 @@ export class StepView implements StepItems {
   awaits: StepWait | undefined;
   /** See {@link StepItems.awaitReplicas}. */
   awaitsReplicas = false;
-  /** The key of each counted lookup of a step that only reads. */
+  /** The key of each counted lookup of a read-only step. */
   readonly keysRead: Uint8Array[] = [];
   readonly hasWaited: boolean;
   /**
@@ -293,7 +293,9 @@ export class StepView implements StepItems {
     return items;
   }
 
-  /** Tags are in the record too, and a record that fits no message would block every replica. */
+  /**
+   * Tags count towards the record size: a record above the message limit would stall replication.
+   */
   requireRoomForTags(changes: readonly GroupChange[]): void {
     let bytes = this.#bytes;
     for (const change of changes) {

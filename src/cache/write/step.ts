@@ -49,7 +49,7 @@ function commit(decision: Decision, view: StepView, result: Uint8Array): Evaluat
   const changes = view.changes(needsReplicas);
   const dedupe = decision.dedupe(done);
   const { reveals, awaits } = view;
-  // A result without effect is recorded too if the request may be retried.
+  // A no-op result is recorded too if the request may be retried.
   if (changes.length === 0 && (dedupe === undefined || awaits !== undefined)) {
     const status = view.hasMissed ? "MISS" : "UNCHANGED";
     const version = view.newest;
@@ -66,7 +66,7 @@ function commit(decision: Decision, view: StepView, result: Uint8Array): Evaluat
       keysRead: view.keysRead,
     };
   }
-  // If a failover lost a result without effect, a delayed duplicate could still take effect.
+  // If a failover lost a no-op result, a delayed duplicate could still take effect.
   // ⚑ empty-step-follows-write-concern
   const isDemanded = changes.length === 0 ? decision.isInsync(false) : needsReplicas;
   const insync = isDemanded || view.awaitsReplicas;

@@ -27,7 +27,7 @@ export type LaneTask =
 
 /** A node processes one request without yielding, so requests stay small. */
 const requestMax = { names: 256, bytes: 64 * 1024 };
-/** With rounds this far apart, the limit covers a round trip of 500 ms in two namespaces. */
+/** At this interval, `inFlightMax` covers a 500 ms round trip for two namespaces. */
 const roundIntervalMs = 4;
 const inFlightMax = 256;
 /** Large backlogs are sent a few requests at a time, so that the target keeps serving. */
@@ -131,7 +131,7 @@ export class Lane {
     return tasks;
   }
 
-  /** When {@link ready} returns something without another input. */
+  /** When {@link ready} next has a task without another input. */
   get wakeAt(): Instant {
     return Math.min(
       this.#canSend() ? this.#sendAt : never,
@@ -144,7 +144,7 @@ export class Lane {
   sent(batch: Batch, isConfirmed: boolean, now: Instant): void {
     const bytes = bytesIn(batch);
     const tookMs = now - (this.#inFlight.get(batch) ?? now);
-    // The window that the present rate would deliver in `slowMs`, approached a request at a time.
+    // The window that the current rate would deliver in `slowMs`, approached a request at a time.
     const growth = bytes * (Math.min(4, slowMs / Math.max(1, tookMs)) - 1);
     const isLimiting = 2 * this.#bytesInFlight >= this.#window || !this.#pending.isEmpty;
     const window = isConfirmed ? this.#window + (isLimiting ? growth : 0) : 0;

@@ -6,10 +6,10 @@ import type { Instant } from "../../base/time.js";
 /** The invalidations of one request. Without names, it covers the whole namespace. */
 export type Names = {
   readonly namespace: string;
-  /** A `gap` replaces unknown names. Unlike `whole`, it spares unevictable items. */
+  /** A `gap` replaces unknown names. Unlike `whole`, it exempts unevictable items. */
   readonly kind: "keys" | "tags" | "whole" | "gap";
   readonly soft: boolean;
-  /** Keys have one character for each byte. */
+  /** Keys are encoded as one character per byte. */
   readonly names: readonly string[];
 };
 
@@ -81,7 +81,7 @@ export class NameSet {
     });
   }
 
-  /** Removes one request's worth. Groups take turns, so a failing namespace starves no other. */
+  /** Removes one request's worth. Round-robin, so that a failing namespace cannot starve others. */
   take(max: { readonly names: number; readonly bytes: number }): Batch | undefined {
     const [group] = this.#groups.values();
     if (group === undefined) return undefined;

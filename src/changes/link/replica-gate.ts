@@ -1,5 +1,5 @@
-// Holds invalidations until the target region's database replicas have replayed the changes behind
-// them. Before that, a loader there could cache the old row again.
+// Holds invalidations until the target region's database replicas have replayed the underlying
+// changes. Before that, a loader there could cache the old row again.
 
 import type { LogPosition } from "../log-position.js";
 import { type Batch, NameSet, type Oldest, older } from "./name-set.js";

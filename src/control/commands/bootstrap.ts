@@ -49,7 +49,7 @@ export function applyBootstrap(draft: Draft, command: Bootstrap): CommandResult 
   return done(draft);
 }
 
-/** The name of a setting that no cluster could run with. */
+/** The name of the first invalid setting, if any. */
 function malformedSetting(settings: Settings): keyof Settings | undefined {
   const positive = ["leaseMs", "leaseWaitMs", "heartbeatMs", "inSyncTimeoutMs"] as const;
   const notNegative = ["slackMs", "coldAfterMs", "restoreAfterMs", "driftPct"] as const;

@@ -16,7 +16,7 @@ import { holdsItems } from "../state/registry.js";
 import { isAt, type Site, sitesOf } from "../state/sites.js";
 import type { Refusal } from "./outcome.js";
 
-/** Memory kept for fragmentation, percent of the budgets. */
+/** The fragmentation reserve, as a percentage of the budgets. */
 const fragmentationPct = 12;
 
 const mib = 1024 * 1024;
@@ -36,7 +36,7 @@ export type BudgetBasis = Pick<
   "nodes" | "namespaces" | "settings" | "clusterVersion"
 >;
 
-/** Bytes at one site of the replicas; see state/sites.ts. */
+/** Needed and available bytes at one replica site; see state/sites.ts. */
 type BudgetBalance = {
   readonly site: Site;
   readonly needed: number;
@@ -129,8 +129,8 @@ function memoryAt(site: Site, nodes: ReadonlyMap<NodeId, NodeRecord>): number {
 }
 
 /**
- * Explains why a change does not fit: a namespace's new size, or one node fewer. A change that does
- * not raise the need always fits, so budgets can shrink after a node died.
+ * Explains why a change does not fit: a namespace's new size, or a node's removal. A change that
+ * does not raise the requirement always fits, so budgets can shrink after a node died.
  */
 export function budgetRefusal(
   basis: BudgetBasis,
@@ -201,8 +201,8 @@ export function settingsRefusal(
 
 /**
  * Sizes the namespaces with `max_bytes_pct` from the memory that fixed sizes do not reserve. From
- * cluster version 4 on their shares overlap, and the nodes divide the memory by use. A node counts
- * until it is drained or removed, since most failed nodes return.
+ * cluster version 4 on their shares overlap, and the nodes divide the memory by usage. A node
+ * counts until it is drained or removed, since most failed nodes return.
  */
 export function refitAutomatic(draft: Draft): void {
   const following = [...draft.namespaces.values()].filter(({ config }) => config.maxBytesPct > 0);
@@ -268,9 +268,7 @@ export function autoSizeDefaultNamespace(draft: Draft): void {
   draft.putNamespace({ ...first, version: draft.index, config });
 }
 
-/**
- * The budget that namespace `default` can have, at most `wanted`; undefined means no room at all.
- */
+/** The budget that namespace `default` can have, at most `wanted`; undefined if nothing fits. */
 export function defaultBudget(basis: BudgetBasis, wanted: number): number | undefined {
   const current = basis.namespaces.get(defaultNamespaceName)?.config.maxBytes ?? 0;
   const others = totalBytes(basis) - current;

@@ -87,7 +87,7 @@ const offerItem = struct({
   last: counter<Sequence>(),
   isWhole: flag,
   lacking: list(counter<NamespaceId>()),
-  /** Whether the journal has everything that the node acknowledged in the other namespaces. */
+  /** Whether the journal has every write that the node acknowledged in the other namespaces. */
   isIntact: flag,
   isFailed: flag,
   /** Whether the node has seen the shard closed for `recovery_timeout`. */
@@ -129,12 +129,12 @@ const command = union({
     clusterId: text<ClusterId>(),
     settings,
     shardCount: counter(),
-    /** The cluster version to start at, with the defaults of a new cluster; absent = 1. */
+    /** The cluster version to start at, with the defaults of a new cluster; 1 if absent. */
     version: omittable(since(5, optional(counter<ClusterVersion>()), undefined), undefined),
   }),
   /**
-   * Registers a process; the index of this entry becomes its incarnation. `basisIndex` must be what
-   * the process itself had applied, not a forwarder: a delayed registration may come from a dead
+   * Registers a process; the index of this entry becomes its incarnation. `basisIndex` must be the
+   * process's own applied index, not a forwarder's: a delayed registration may come from a dead
    * process, and proves nothing about a predecessor it did not know.
    */
   register: struct({
@@ -146,7 +146,9 @@ const command = union({
      */
     sealed: omittable(since(2, optional(sealedReplicas), undefined), undefined),
   }),
-  /** Fences a node (optional) and fails over shards; each item succeeds or conflicts alone. */
+  /**
+   * Fences a node (optional) and fails over shards; each item succeeds or conflicts independently.
+   */
   failover: struct({ fence: optional(member), items: list(failoverItem), reason }),
   /** Allows a fenced node that has returned to hold replicas and leases again. */
   unfence: struct({ node: member }),
@@ -178,7 +180,7 @@ const command = union({
   /** Aborts handovers: the old primary may have released, so it gets a new epoch. */
   "abort-hand-over": struct({ items: list(struct({ expect })), reason }),
   "create-namespace": struct({ name: text(), config }),
-  /** Replaces a namespace's config; `expectVersion` undefined = any version. */
+  /** Replaces a namespace's config; an undefined `expectVersion` matches any version. */
   "set-namespace": struct({
     name: text(),
     config,
@@ -233,8 +235,8 @@ const command = union({
    */
   split: struct({ expect, lastSequence: counter() }),
   /**
-   * An operator asks another in-sync replica to take over a shard. The command carries no shard
-   * version, so other changes do not conflict with it. Without `to`, any suitable replica is
+   * An operator's request to hand a shard over to another in-sync replica. The command carries no
+   * shard version, so other changes do not conflict with it. Without `to`, any suitable replica is
    * chosen.
    */
   "hand-over-shard": struct({
@@ -261,7 +263,7 @@ const command = union({
   ),
   /** An operator changes settings of the whole cluster; undefined means unchanged. */
   "change-settings": kindSince(2, struct({ change: settingsChange })),
-  /** The leader takes the next step of a change of the lease (see lease/length.ts). */
+  /** Advances a change of the lease duration by one step (see lease/length.ts). */
   "step-lease": kindSince(
     2,
     struct({
@@ -311,7 +313,7 @@ const command = union({
   "leave-regions-out": kindSince(
     3,
     struct({
-      /** Separated by commas; empty means all are back. */
+      /** Separated by commas; empty means no region is excluded. */
       regions: text(),
       reason,
     }),

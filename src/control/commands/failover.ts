@@ -104,7 +104,7 @@ function failOver(
   const next = installed(shard, {
     index: draft.index,
     primary: to,
-    // Before the first epoch, too, no node can hold a lease: nothing to wait for.
+    // No node holds a lease before the first epoch either, so there is nothing to wait for.
     takeover: isFirst || isSealed ? "clean" : "fenced",
     beginning: cold ? "cold" : "kept",
   });

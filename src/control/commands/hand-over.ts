@@ -52,7 +52,7 @@ export function applyBeginHandOver(draft: Draft, command: BeginHandOver): Comman
 /**
  * Begins the handover of one shard in its current state; the result's value is the operation's id.
  * Refused with NOT_FOUND for an unknown shard or node, NOT_ENOUGH_REPLICAS if no replica can take
- * over, CONFLICT if the wanted one cannot.
+ * over, CONFLICT if the requested one cannot.
  */
 export function applyHandOverShard(draft: Draft, command: HandOverShard): CommandResult {
   const shard = draft.shard(command.shard);

@@ -1,5 +1,5 @@
-// The commands that add and remove links to and from other clusters (PROTOCOL §20). They name
-// single links, so concurrent workers and operators cannot undo each other's changes.
+// The commands that add and remove links to and from other clusters (PROTOCOL §20). They address
+// individual links, so concurrent workers and operators cannot undo each other's changes.
 
 import { incomingName, linkStateSince, linksMax } from "../../model/links.js";
 import { linksOf, type Settings } from "../../model/settings.js";

@@ -1,4 +1,4 @@
-// Keeps locks exclusive when a shard loses its data (PROTOCOL §17). The control state knows each
+// Keeps locks exclusive when a shard loses its data (PROTOCOL §17). The control state records each
 // namespace's longest lock TTL, and such a shard grants no lock until that time has passed.
 
 import type { Epoch, NamespaceId } from "../../model/ids.js";

@@ -44,8 +44,8 @@ export function applyReportLoss(draft: Draft, command: ReportLoss): CommandResul
     return refused(draft, "CONFLICT", `the loss is known already: ${loss.lostCount}`);
   }
   draft.replaceLoss(index, { ...loss, lostCount });
-  // Each shard reports on its own. Where nothing was lost, the loss record is enough: a thousand
-  // such rows would push the failover itself out of the history.
+  // Each shard reports separately. If nothing was lost, the loss record is enough: a thousand such
+  // rows would push the failover itself out of the history.
   if (lostCount === 0 && draft.clusterVersion >= 2) return done(draft);
   draft.record({
     kind: "loss",

@@ -62,7 +62,7 @@ export function retainedBytesOf(config: NamespaceConfig): number {
   return Math.max(config.maxBytesPct > 0 ? automaticBytesMin : bytesMin, config.maxItemBytes);
 }
 
-/** Why no move can change this namespace's size alone; undefined means one can. */
+/** Explains why a transfer cannot resize only this namespace; undefined if it can. */
 export function sizeRefusal(
   { name, config }: NamespaceRecord,
   namespaces: ReadonlyMap<string, NamespaceRecord>,

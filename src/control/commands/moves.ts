@@ -156,7 +156,7 @@ function cancel(draft: Draft, operation: OperationRecord, reason: string): Refus
   const refusal = operation.kind === "merge" ? endPauses(draft, operation, reason) : undefined;
   if (refusal !== undefined) return refusal;
   for (const move of movesByShard(draft.inProgress).values()) {
-    // A move that can no longer be undone runs to its end.
+    // A move that can no longer be undone runs to completion.
     if (move.parent === operation.id) cancelMove(draft, move, reason);
   }
   const ended = { phase: "aborted", outcome: reason, endedAt: draft.index } as const;
@@ -172,8 +172,8 @@ function cancel(draft: Draft, operation: OperationRecord, reason: string): Refus
 
 /**
  * Cancels a move, unless its target serves the shard already. This entry drops a replica that is
- * still joining. An in-sync replica stays until the leader asks the primary to drop a superfluous
- * replica. A pause for the move's handover ends.
+ * still joining. An in-sync replica stays until the leader has the primary drop a surplus replica.
+ * The move's handover, if begun, is aborted.
  */
 export function cancelMove(draft: Draft, move: MoveRecord, reason: string): Refusal | undefined {
   const { to, from } = move;

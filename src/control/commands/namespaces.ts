@@ -147,7 +147,7 @@ function nameRefusal(name: string): Refusal | undefined {
   return { code: "INVALID_ARGUMENT", message };
 }
 
-/** Two namespaces cannot be the same database. */
+/** Two namespaces cannot share a Redis database number. */
 export function databaseRefusal(
   draft: Draft,
   name: string,

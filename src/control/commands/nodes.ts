@@ -21,7 +21,7 @@ import { done, type Refusal, refused } from "./outcome.js";
 import { withoutNode } from "./shard-change.js";
 
 /**
- * Registers a process in place of its node's earlier ones: their replicas are gone, except those
+ * Registers a process in place of its node's earlier ones: their replicas are dropped, except those
  * that were sealed, and their shards lose their primary. The same process gets the incarnation it
  * already has. A removed node can return only with another store.
  */

@@ -38,7 +38,7 @@ export function applyOffers(draft: Draft, { by, items }: MakeOffers): CommandRes
       // ⚑ exact-needs-membership
       const isExact = isIntact && member !== undefined && last >= member.floor;
       const offer = { by, last, isWhole, lacking, isExact, isFailed };
-      // A repeated offer keeps its place, which breaks ties.
+      // A repeated offer keeps its position, which breaks ties.
       const at = recovery.offers.findIndex((one) => one.by.node === by.node);
       const offers = at < 0 ? [...recovery.offers, offer] : recovery.offers.with(at, offer);
       const next = { ...recovery, offers, isOverdue: recovery.isOverdue || isOverdue };
@@ -72,9 +72,9 @@ function membershipOf(draft: Draft, shard: Shard, by: Member): RecoveryMember | 
 }
 
 /**
- * Starts the shard cold once more, on the node that has replayed its durable data. The interim
- * primary need not be fenced: every later lease makes it apply this entry first, and the source
- * waits for the earlier ones.
+ * Cold-starts the shard again, on the node that has replayed its durable data. The interim primary
+ * need not be fenced: every later lease makes it apply this entry first, and the source waits for
+ * the earlier ones.
  */
 export function applyRestore(draft: Draft, { shard: id, since, by }: Restore): CommandResult {
   const batch = new Batch(draft);

@@ -40,7 +40,7 @@ function settled(draft: Draft, shard: Shard, earlier: Shard | undefined): Shard 
     recovery ??= { since, namespaces: ids, offers: [], isOverdue: false, isForced: false };
   }
   if (recovery === undefined) {
-    // A promoted read replica has a history of its own.
+    // A promoted read replica starts a new history.
     const retained = shard.staleEpoch === since ? restarted(draft, shard) : shard;
     return { ...retained, recoverySet: withInSync(draft, retained, earlier) };
   }

@@ -1,5 +1,5 @@
 // Exactly-once admin requests (PROTOCOL §2): a bounded table keeps results by request id. A request
-// that may have been forgotten is refused, not applied again.
+// whose result may have been evicted is rejected, not applied again.
 
 import { limits } from "../../model/limits.js";
 import type { ControlState } from "../state/control-state.js";

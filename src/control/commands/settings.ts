@@ -63,7 +63,7 @@ export function applyChangeSettings(draft: Draft, command: ChangeSettings): Comm
   return done(draft);
 }
 
-/** Takes the next step of a change of the lease, unless the settings changed meanwhile. */
+/** Advances a change of the lease duration by one step, unless the settings changed meanwhile. */
 export function applyStepLease(draft: Draft, { expect }: StepLease): CommandResult {
   const { leaseMs, leaseWaitMs, leaseGoalMs } = draft.settings;
   const isSeen = leaseMs === expect.leaseMs && leaseWaitMs === expect.leaseWaitMs;

@@ -23,7 +23,7 @@ import { isAt, replicasAt, sitesOf } from "../state/sites.js";
 import { handOverMoved } from "./hand-over.js";
 import { cancelMove } from "./moves.js";
 
-/** The phase of a move, as the state now shows it. */
+/** A move's phase, as derived from the current state. */
 type MoveStatus = { readonly phase: "moving" | "done" | "aborted"; readonly outcome: string };
 
 const moving: MoveStatus = { phase: "moving", outcome: "" };
@@ -102,7 +102,7 @@ function cancelIfTargetDrained(draft: Draft, { id, to }: MoveRecord): void {
   }
 }
 
-/** Undefined means unchanged. */
+/** The status of a replica move; undefined if unchanged. */
 function replicaOf(draft: Draft, move: MoveRecord, shard: Shard): MoveStatus | undefined {
   const { from, to, phase } = move;
   const replicas = replicasOf(shard);

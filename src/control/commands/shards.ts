@@ -84,7 +84,7 @@ export function applyChangeInSync(draft: Draft, command: ChangeInSync): CommandR
       inSync: command.inSync,
       recoverySet: shard.recovery ? shard.recoverySet : shard.recoverySet?.filter(caughtUp),
     };
-    // Skipped during a handover, since a releasing primary waits for the set that it knows.
+    // Skipped during a handover, since a releasing primary waits for its own view of the set.
     draft.putShard(shard.pendingOp === undefined ? withoutMovedReplica(draft, changed) : changed);
     return undefined;
   });
@@ -106,7 +106,7 @@ function inSyncRefusal(draft: Draft, shard: Shard, command: ChangeInSync): Refus
       return conflict(`${memberText(member)} has no copy of shard ${shard.id}`);
     }
     if (!isCurrent(draft.nodes, member)) return conflict(`${memberText(member)} is superseded`);
-    // A fenced member may stay, since the primary may not know; it may not be added.
+    // A fenced member may stay, since the primary may not have seen the fence; it may not be added.
     if (!hasMember(shard.inSync, member) && !isEligible(draft.nodes, member)) {
       return conflict(`${memberText(member)} is fenced`);
     }
