@@ -35,7 +35,7 @@ const promotionMsMax: Duration = 5000;
 
 /** The leader's information about nodes that it cannot reach. */
 export type ReachabilityEvidence = {
-  /** Whether it was elected less than one lease duration ago. */
+  /** Whether the leader was elected less than one lease duration ago. */
   readonly quiet: boolean;
   readonly probe: IndirectProbe;
   /** Nodes that were stopped and are expected back. */
@@ -162,7 +162,7 @@ export class ColdStarts {
     if (onNoReplica === "wait") return false;
     // ⚑ stopped-copy-is-awaited
     if (absent.some(({ node }) => awaited.has(node))) return false;
-    // The shard may have changes that no origin has yet: only an operator gives them up ⚑.
+    // The shard may hold unflushed write-behind changes, which only an operator may discard ⚑.
     // ⚑ dirty-never-starts-cold
     if (mayHoldDirtyItems(state)) return false;
     const since = this.#orphanedSince.get(shard.id) ?? time.now;

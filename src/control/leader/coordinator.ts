@@ -111,8 +111,8 @@ export class Coordinator {
 
   /**
    * @param from the sender according to the transport
-   * @param readIndex confirms a heartbeat that proves by itself that this node was still the leader
-   * when it was sent; otherwise it waits for a ReadIndex round
+   * @param readIndex set if the heartbeat itself proves that this node was still the leader when it
+   * was sent; otherwise it waits for a ReadIndex round
    */
   receive(from: NodeId, message: LeaseMessage, now: Instant, readIndex?: LogIndex): void {
     const leadership = this.#leadership;
@@ -138,8 +138,7 @@ export class Coordinator {
 
   /**
    * Whether this node is the leader and the process may be alive: it sent a heartbeat within the
-   * last lease, or the election was less than a lease ago ⚑. One that announced its shutdown is
-   * not.
+   * last lease, or the election was less than a lease ago ⚑. False if it announced its shutdown.
    */
   mayLive(member: Member): boolean {
     const leadership = this.#leadership;
@@ -203,7 +202,7 @@ export class Coordinator {
     if (now - this.#checkedAt >= intervalMs) this.#planDueAt = now;
   }
 
-  /** When a tick is needed to begin the round that a heartbeat waits for; `never` if none waits. */
+  /** When to tick to start the round that a heartbeat is waiting for; `never` if there is none. */
   get dueAt(): Instant {
     if (this.#leadership?.grantor.roundWanted !== true) return never;
     return this.#rounds.nextAt(this.#state.settings.heartbeatMs);

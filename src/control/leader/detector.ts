@@ -43,7 +43,7 @@ export class Detector {
     }
   }
 
-  /** Call it regularly; a late tick extends all deadlines by the gap ⚑. */
+  /** Call this regularly; a late tick extends all deadlines by the gap ⚑. */
   tick(now: Instant): void {
     const gap = now - this.#lastTick;
     this.#lastTick = now;

@@ -35,7 +35,7 @@ export class StateHashes {
     }
   }
 
-  /** The difference between the node's state and the leader's; undefined means none known. */
+  /** Compares the node's state hash with the leader's; undefined if equal or not comparable. */
   compare(heartbeat: Heartbeat): Divergence | undefined {
     const own = this.#states.get(heartbeat.appliedIndex);
     if (own === undefined) return undefined;

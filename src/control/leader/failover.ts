@@ -58,7 +58,7 @@ export class Failovers {
     return hasChanged;
   }
 
-  /** Proposes what the last round decided and begins the next one if needed. */
+  /** Proposes the last round's failovers, and begins the next one if needed. */
   plan(
     cluster: LeaderView,
     proposals: ProposalTracker,
@@ -89,7 +89,10 @@ export class Failovers {
     return suspects;
   }
 
-  /** One entry for each suspect, and one for shards whose primary is already unreachable. */
+  /**
+   * Proposes one entry for each suspect, and one for shards whose primary is already fenced or
+   * removed.
+   */
   #decide(plan: FailoverPlan, cluster: LeaderView, proposals: ProposalTracker): void {
     const reports = this.#positions.finish();
     const { nodes, shards } = cluster.state;

@@ -98,7 +98,7 @@ export class IndirectProbe {
   }
 }
 
-/** Two rounds fit into a lease: leadership can change before any lease has ended. */
+/** Short enough that two rounds and a leadership transfer fit within one lease. */
 function everyMs(leaseMs: Duration): Duration {
   return leaseMs / 4;
 }

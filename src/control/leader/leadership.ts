@@ -119,7 +119,7 @@ export class Leadership {
   onHeartbeat(heartbeat: Heartbeat, state: ControlState, now: Instant): boolean {
     if (!this.grantor.onHeartbeat(heartbeat)) return false;
     this.#permits.onHeartbeat(heartbeat, state, now);
-    // A process that no confirmation reaches cannot serve, so its heartbeats do not count.
+    // A process that receives no confirmations cannot serve, so its heartbeats do not count.
     if (this.grantor.isInContact(heartbeat)) this.detector.recordContact(heartbeat);
     this.#nodes.onHeartbeat(heartbeat, now);
     return true;

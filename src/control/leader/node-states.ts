@@ -1,6 +1,6 @@
-// The Raft leader's automatic changes of node state: a node that came back is unfenced and resumes
-// the shards of which it is still primary; one that is leaving, or gave up its lease repeatedly, is
-// drained.
+// The Raft leader's automatic changes of node state: a node that returned is unfenced and resumes
+// the shards of which it is still primary; one that is leaving, or relinquished its lease
+// repeatedly, is drained.
 
 import { after, type Duration, type Instant } from "../../base/time.js";
 import type { Epoch, ShardId } from "../../model/ids.js";

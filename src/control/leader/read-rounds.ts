@@ -32,7 +32,7 @@ export class LeaseRounds {
     return now >= this.nextAt(heartbeatMs);
   }
 
-  /** The earliest time for another round; `never` until one of those that run has ended. */
+  /** The earliest time for another round; `never` while `roundsMax` are in flight. */
   nextAt(heartbeatMs: Duration): Instant {
     if (this.#startedAt.size >= roundsMax) return never;
     return after(this.#lastStart, heartbeatMs * intervalFraction);

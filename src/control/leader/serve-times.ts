@@ -36,7 +36,7 @@ export class ServeTimes {
    */
   readonly #fresh = new Map<NodeId, Set<ShardId>>();
 
-  /** A new leader does not know earlier grants: all shards wait until they are over ⚑. */
+  /** A new leader has no record of earlier leases, so all shards wait for them to expire ⚑. */
   constructor(state: ControlState, electedAt: Instant) {
     // ⚑ new-leader-waits
     this.#floor = after(electedAt, fullLease(state.settings));

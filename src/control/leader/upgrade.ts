@@ -14,11 +14,14 @@ import type { ControlState } from "../state/control-state.js";
 /** Why a node blocks the upgrade to the next version. */
 export type UpgradeBlocker = {
   readonly node: NodeId;
-  /** `down`: no connection. `old`: its release does not support the next version. */
+  /**
+   * `down`: no connection. `old`: its release does not support the next version. `held`: it runs
+   * with `--auto-upgrade off`.
+   */
   readonly why: "down" | "old" | "held";
 };
 
-/** What a node knows about a peer; undefined means no connection. */
+/** A peer's advertised versions; undefined if it is not connected. */
 export type SeenNode =
   | { readonly versions: SupportedVersions; readonly holdsVersion: boolean }
   | undefined;
@@ -41,7 +44,7 @@ export const upgradePauseMs: Duration = 5000;
 /** How long a new cluster waits to learn the releases of voters that are not connected yet. */
 const bootstrapWaitMs: Duration = 2000;
 
-/** The next version and its obstacles; undefined if this release knows no next version. */
+/** The next version and its obstacles; undefined if this release supports no later version. */
 export function nextVersion(facts: UpgradeFacts, newest: ClusterVersion): NextVersion | undefined {
   const following = facts.state.clusterVersion + 1;
   if (following > newest) return undefined;

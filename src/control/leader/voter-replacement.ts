@@ -37,7 +37,7 @@ export function nextVoterStep(
   if (successor !== undefined) return { add: [successor], remove: [first] };
   // A wiped voter does not count. It regains its vote once it has the log.
   if (wiped.length > 0) return { add: [], remove: [first] };
-  // A removal left an even number of voters, so adding one does not enlarge the quorum.
+  // With an even number of voters, removing a lost one shrinks the quorum.
   const isEven = voters.length % 2 === 0 && voters.length > votersMin;
   if (isEven && gone.length > 0) return { add: [], remove: gone.slice(0, 1) };
   // Removing one voter from an odd-sized group would not improve fault tolerance.

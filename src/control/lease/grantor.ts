@@ -16,7 +16,7 @@ type LeaseRecord = {
   confirmedSeq: number;
   /** The first confirmed heartbeat that the process has not acknowledged, 0 if none. */
   unackedSeq: number;
-  /** Index of the entry that fenced it, 0 if none; its `appliedIndex` shows whether it knows. */
+  /** Index of the entry that fenced it, 0 if none. Compared with the process's `appliedIndex`. */
   fencedAt: number;
   /** When every lease granted by this leader has ended. */
   leaseEnd: Instant;
@@ -138,7 +138,7 @@ export class LeaseGrantor {
     return this.#records.get(memberText(member))?.leaseEnd ?? longAgo;
   }
 
-  /** Whether its last heartbeat gave up the lease, and no later heartbeat was confirmed ⚑. */
+  /** Whether its last heartbeat relinquished the lease, and no later heartbeat was confirmed ⚑. */
   gaveUp(member: Member): boolean {
     const record = this.#records.get(memberText(member));
     if (record === undefined) return false;
@@ -170,7 +170,7 @@ export class LeaseGrantor {
     return this.#records.get(memberText(member))?.heartbeat;
   }
 
-  /** Forgets superseded processes whose leases are over. */
+  /** Removes superseded processes whose leases have expired. */
   prune(state: ControlState, now: Instant): void {
     for (const [name, { member, leaseEnd }] of this.#records) {
       const current = state.nodes.get(member.node)?.incarnation;

@@ -32,7 +32,7 @@ export type LeaseQuery = {
 /** Whether a confirmation renewed the lease, or why it was ignored. */
 export type ConfirmOutcome = "renewed" | "foreign" | "unknown" | "gave-up" | "expired";
 
-/** Heartbeats remembered for their confirmations; older ones can no longer renew the lease. */
+/** The limit on heartbeats awaiting confirmation; older ones can no longer renew the lease. */
 const sentMax = 64;
 /** A shorter lag never makes a node relinquish its lease, however short the lease. */
 const lagFloorMs = 150;

@@ -1,4 +1,4 @@
-// Messages between nodes and the Raft leader: leases, replication positions and giving up shards.
+// Messages between nodes and the Raft leader: leases, replication positions and shard releases.
 // Each may be lost, repeated, delayed or reordered without harm.
 
 import {
@@ -131,8 +131,8 @@ const leaseMessage = union(
       /** Counts this process's heartbeats from 1. */
       heartbeatSeq: counter(),
       /**
-       * The node gave up its lease and ignores confirmations of heartbeats up to this one. 0 means
-       * that it did not, or a later heartbeat was confirmed since.
+       * The node relinquished its lease and ignores confirmations of heartbeats up to this one. 0
+       * means that it did not, or a later heartbeat was confirmed since.
        */
       gaveUpThrough: counter(),
       /** The latest heartbeat whose confirmation the node has received; 0 if none. */

@@ -37,7 +37,7 @@ export class Breaker {
     return this.#backoffUntil !== undefined;
   }
 
-  /** How many loads may begin now; infinite while the origin works. */
+  /** How many loads may begin now; infinite while the origin is healthy. */
   allows(backoffMs: Duration, now: Instant): number {
     if (this.#backoffUntil === undefined) return Number.POSITIVE_INFINITY;
     if (now >= this.#backoffUntil) {

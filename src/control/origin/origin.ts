@@ -97,7 +97,7 @@ export class Origin {
     return Math.min(byRate ?? byPermits, byPermits);
   }
 
-  /** Whether a load of this key may begin now. Keys that wait already come first. */
+  /** Whether a load of this key may begin now. Queued keys have priority. */
   mayLoad(address: KeyAddress, now: Instant): boolean {
     if (this.#admitted.has(address)) return true;
     if (this.#failedKeys.backoffUntil(address) > now) return false;
@@ -120,7 +120,7 @@ export class Origin {
     begun.until = until;
   }
 
-  /** Whether the load was known, and so a permit is free again. */
+  /** Records the end of a load and frees its permit. Returns false if the load is unknown. */
   end(load: string, how: LoadEnd, now: Instant): boolean {
     const ended = this.#loads.get(load);
     if (ended === undefined) return false;

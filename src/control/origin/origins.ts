@@ -16,7 +16,7 @@ type OriginState = {
   readonly origin: Origin;
   /** The leader's newest count of lost permits; the next leader must learn of them. */
   lost: LostPermits;
-  /** The newest report that the leader received. */
+  /** The newest report sent to the leader. */
   reported: Origin["report"];
 };
 

@@ -36,7 +36,7 @@ export type ReceivedReport = {
 
 /** If permits do not suffice for all nodes that want one, they rotate this often. */
 const rotationMs: Duration = 1000;
-/** Confirmations remembered for each process. The oldest ones are merged. */
+/** The confirmations tracked per process. The oldest ones are merged. */
 const sentMax = 16;
 
 export class PermitLedger {
@@ -49,7 +49,7 @@ export class PermitLedger {
   #held = 0;
   /** The allocations of dead processes. */
   readonly #ended = new Map<string, { readonly allocation: Allocation; readonly until: Instant }>();
-  /** The permits that earlier leaders had lost. */
+  /** Lost permits inherited from earlier leaders. */
   #inherited: LostPermits = { permits: 0, until: longAgo };
   /** The permits that processes had when this leader received their first reports. */
   #permitsAtFirst = 0;
@@ -131,9 +131,9 @@ export class PermitLedger {
   }
 
   /**
-   * The permits for all live processes. Together with the lost ones they are at most twice the
-   * budget. A lost permit is replaced only when a later leader would know of it, too: otherwise
-   * that one would replace it once more.
+   * The permits available to live processes. Together with the lost ones they are at most twice the
+   * budget. A lost permit is replaced only once a majority has recorded it; otherwise a later
+   * leader could replace it again.
    */
   #room(lost: number): number {
     const { total } = this;

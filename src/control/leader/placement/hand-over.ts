@@ -48,7 +48,7 @@ type PlannedActions = {
   readonly requests: Map<NodeId, ReleaseItem[]>;
 };
 
-/** Facts that decide whether to hand a shard over, and to which node. */
+/** The inputs for deciding whether to hand a shard over, and to which node. */
 type Beginning = {
   readonly primary: RosterEntry;
   readonly load: Map<NodeId, number>;
@@ -222,7 +222,7 @@ export class HandOvers {
   }
 }
 
-/** A split waits while any replica is being filled, since the transfer would have to restart. */
+/** A split waits while any replica is catching up, since the transfer would have to restart. */
 function mayBeSplit(
   shard: Shard,
   split: SplitOperation | undefined,
@@ -309,7 +309,7 @@ function targetOf(
   return best;
 }
 
-/** The Release that this leader itself received from the shard's present primary ⚑. */
+/** The Release that this leader itself received from the shard's current primary ⚑. */
 export function releaseOf(
   shard: Shard,
   operation: number,

@@ -25,8 +25,9 @@ export type PlacementInput = {
 };
 
 /**
- * The owners of each shard, the primary first, planned without regard to present replicas. The same
- * input gives the same plan, whatever the order of the nodes. Without nodes every list is empty.
+ * The owners of each shard, the primary first, planned without regard to existing replicas. The
+ * same input gives the same plan, whatever the order of the nodes. Without nodes every list is
+ * empty.
  */
 export function placeShards(input: PlacementInput): readonly (readonly NodeId[])[] {
   const topology = new NodeTopology(input.nodes);

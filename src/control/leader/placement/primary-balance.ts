@@ -39,7 +39,7 @@ export class PrimaryBalance {
     this.#quietUntil = after(electedAt, backoffMs.first);
   }
 
-  /** Records the nodes that were replaced, fenced or unfenced. */
+  /** Records when nodes restart or are unfenced. */
   applied(before: ControlState, state: ControlState, now: Instant): void {
     for (const { id, incarnation, state: standing } of state.nodes.values()) {
       const was = before.nodes.get(id);

@@ -30,7 +30,7 @@ export type NodeLoad = { readonly copies: number; readonly primaries: number };
 /**
  * The moves that give every ACTIVE node its share of replicas and of primaries by weight. Shards
  * that are being moved count as moved and stay as they are, and so does a node whose load is within
- * `tolerance` of its share. `only`: give shards to this node and to no other.
+ * `tolerance` of its share. If `only` is set, no other node receives shards.
  */
 export function planRebalance(state: ControlState, only?: NodeId): readonly PlannedMove[] {
   const moves: PlannedMove[] = [];

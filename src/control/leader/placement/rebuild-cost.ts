@@ -1,5 +1,5 @@
 // Defers the rebuild of an absent node's replicas if it would evict items (PROTOCOL §6.8). Most
-// absent nodes return within seconds, and the evicted items would not.
+// absent nodes return within seconds, but evictions are permanent.
 
 import { after, type Duration } from "../../../base/time.js";
 import type { NodeId, ShardId } from "../../../model/ids.js";

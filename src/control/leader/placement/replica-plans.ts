@@ -12,7 +12,7 @@ export type ReplicaPlan = { readonly shard: Shard; readonly join: readonly Membe
 
 /**
  * Plans new replicas for these shards, until each site has its replica count: on ACTIVE nodes only,
- * and where a full placement would put them while there is room. Replicas on `excluding` nodes do
+ * and where a full placement would put them if load bounds allow. Replicas on `excluding` nodes do
  * not count and none is put there; replicas on all other nodes count, in sync or not. Complete
  * shards are left out.
  * @param leaving the node that a shard's replica is leaving: excluded for that shard alone

@@ -250,8 +250,8 @@ export class ReplicaRepair {
 
   /**
    * The in-sync replica to drop. First one whose process is about to exit, since writes would wait
-   * for it afterwards. Otherwise, if there are too many, the one asked for before, or one on a
-   * draining or full node.
+   * for it afterwards. Otherwise, if there are too many, the one already requested, or one on a
+   * draining node, or else on the node with the most replicas.
    */
   #surplus(shard: Shard, { state, roster }: LeaderView): Member | undefined {
     const spare = shard.inSync.filter(

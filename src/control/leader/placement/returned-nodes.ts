@@ -10,7 +10,7 @@ import { loadsOf, planShares, underloadedNodes } from "./rebalance.js";
 
 /** Tracks returning nodes for one leader term. */
 export class ReturnedNodes {
-  /** Nodes that came back and have not been handled yet. */
+  /** Nodes that returned and have not been handled yet. */
   readonly #open = new Set<NodeId>();
   /** The last index of the history that was read. */
   #readThrough = 0;
@@ -37,7 +37,7 @@ export class ReturnedNodes {
 }
 
 /**
- * Nodes that registered a new process, or whose old one came back, after this entry. Nodes that
+ * Nodes that registered a new process, or whose old one was unfenced, after this entry. Nodes that
  * never registered before count only if they are expected.
  */
 function* returnedSince(

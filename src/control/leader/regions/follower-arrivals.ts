@@ -36,7 +36,7 @@ export class FollowerArrivals {
 
   /** Whether these replicas have all items, according to the round that has just ended. */
   haveCaughtUp({ id, coldEpoch }: Shard, members: readonly Member[]): boolean {
-    // A replica's items from before the last cold start are void.
+    // A replica's items from before the last cold start are invalid.
     const complete = (this.#responses.get(id) ?? [])
       .filter(({ tailEpoch }) => tailEpoch >= coldEpoch)
       .map(({ member }) => member);

@@ -19,7 +19,7 @@ type Change = ChangeFollowers["items"][number];
 
 /** How long a read replica is kept alongside a backup, which may fall out of sync again. */
 const overlapMs: Duration = 10_000;
-/** A read replica that takes longer than this to fill may lack memory, so other moves pause. */
+/** A read replica that takes longer than this to catch up may lack memory, so other moves pause. */
 const slowMs: Duration = 30_000;
 /** At most one entry that rebalances read replicas is in flight. */
 const topic = "followers spread anew";
@@ -72,7 +72,7 @@ export class FollowerPlan {
   }
 
   /**
-   * Returns the read replicas to drop now, and those that must be filled first so that the region's
+   * Returns the read replicas to drop now, and those that must catch up first so that the region's
    * reads stay local.
    */
   #drops(

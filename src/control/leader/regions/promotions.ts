@@ -26,7 +26,7 @@ export class Promotions {
     return this.#positions.onResponse(from, response);
   }
 
-  /** Proposes what the last round decided and begins the next one if needed. */
+  /** Proposes the last round's promotions, and begins the next one if needed. */
   plan(
     shards: readonly Shard[],
     cluster: LeaderView,

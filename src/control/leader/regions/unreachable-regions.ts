@@ -1,5 +1,5 @@
 // Tracks regions that are entirely unreachable from the leader (PROTOCOL §13). A partition looks
-// the same as a region failure, so their data is given up only after a long timeout.
+// the same as a region failure, so their data is abandoned only after a long timeout.
 
 import type { Shard } from "../../../model/shard-map.js";
 import type { ControlState } from "../../state/control-state.js";
