@@ -132,7 +132,7 @@ export class AgeDriver {
 
   #poll(to: NodeId): void {
     const { self, calls, clock } = this.#options;
-    // The clocks are read before the request leaves.
+    // The clocks are read before the request is sent.
     const requestedAt = this.#readClocks();
     const request = this.#proofs.nextRequest(to);
     if (to === self.node) {
@@ -154,7 +154,7 @@ export class AgeDriver {
     const { clock, shards } = this.#options;
     const now = clock.now();
     const led = this.#shardsByReplica.get(requester) ?? [];
-    // Read after the request came: an older position would pass as new ⚑.
+    // Read positions after the request has arrived, or a stale one would appear fresh ⚑.
     // ⚑ age-answer-in-one-turn
     const positions = led.map((shard) => {
       const position = shards.get(shard)?.position(now);
@@ -163,7 +163,7 @@ export class AgeDriver {
     return this.#responses.respond(requester, request, positions, now);
   }
 
-  /** Derives from the shard map which nodes to poll, and which shards others may ask about. */
+  /** Derives from the shard map which nodes to poll, and which shards other nodes may poll. */
   #updateFromMap(): void {
     const { self, state, shards: table } = this.#options;
     const { shards, nodes } = state();

@@ -1,5 +1,5 @@
-// Logs the leader's decisions, one line for each row of the history. So the leader's log explains a
-// failover without any other source.
+// Logs the leader's decisions, one line for each row of the history, so that the leader's log alone
+// explains a failover.
 
 import type { ControlState, HistoryRow } from "../control/state/control-state.js";
 import type { HistoryKind } from "../control/state/history.js";

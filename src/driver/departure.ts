@@ -32,7 +32,7 @@ export type Timeouts = {
 
 /**
  * Calls `done` when the node is no longer needed, or the timeout passes. Meanwhile, the heartbeats
- * must say that the node is leaving.
+ * must report that the node is leaving.
  */
 export function depart(options: DepartureOptions, timeouts: Timeouts, done: () => void): void {
   const { self, raft, clock, timers, state } = options;
@@ -90,7 +90,10 @@ function isLastReplica({ inSync }: Shard, self: NodeId, { nodes }: ControlState)
   return inSync.some(({ node }) => node === self) && !inSync.some(({ node }) => stays(node));
 }
 
-/** Whether the control plane would stop without this vote, and another node can take it. */
+/**
+ * Whether the control plane would lose its quorum without this voter, and another node can replace
+ * it.
+ */
 function isVoteNeeded({ raft, self, state }: DepartureOptions): boolean {
   const { nodes, settings, clusterVersion } = state();
   const { voters, votersOutgoing } = raft.membership();

@@ -1,6 +1,6 @@
 // Watches the progress of a node's disk, for the Raft log and the journals alike (PROTOCOL §21). A
 // node whose disk hangs withholds its heartbeats, so its shards fail over as if it had crashed. A
-// regular handover would not do: it needs the node to write Raft entries.
+// regular handover cannot work, because it requires the node to write Raft entries.
 
 import { Latencies } from "../base/latencies.js";
 import { after, type Duration, type Instant } from "../base/time.js";

@@ -18,7 +18,7 @@ export type DuplicateNodeIdsOptions = {
   readonly state: () => ControlState;
   /** Whether this node has no cluster yet and will bootstrap one with the given node. */
   readonly isBootstrapping: (peer: NodeId) => boolean;
-  /** Whether the leader confirmed this process within a lease. */
+  /** Whether the leader confirmed this process within the last lease duration. */
   readonly holdsLease: () => boolean;
   /**
    * Whether this process is shutting down, in which case its replacement may already be running.
@@ -51,7 +51,7 @@ const suspicionMs: Duration = 1500;
 const conflictsMax = 64;
 const observationsMax = 4;
 
-/** The process that registered with a boot id: one process may register several times. */
+/** Extracts the process id from a boot id. One process may register several times. */
 function processOf(bootId: string): string {
   return bootId.split("/", 1)[0] ?? "";
 }
@@ -83,8 +83,8 @@ export class DuplicateNodeIds {
   }
 
   /**
-   * Whether a peer may know another process with this node id. This one then takes no part in Raft:
-   * a cloned voter could vote a second time ⚑.
+   * Whether a peer may know another process with this node id. This process then suspends its Raft
+   * participation: a cloned voter could vote a second time ⚑.
    */
   get isSuspected(): boolean {
     if (this.#conflictReports.size === 0) return false;
@@ -103,8 +103,8 @@ export class DuplicateNodeIds {
 
   /**
    * Why the leader must delay a registration: the node's current process may be alive ⚑. That is
-   * ruled out if it recorded its shutdown, or if the new process responds where this node had
-   * reached the old one.
+   * ruled out if it recorded its shutdown, or if the new process responds at the address where this
+   * node reached the old one.
    */
   refusal(command: Command): CommandResult | undefined {
     if (command.kind !== "register" || command.node === this.#options.node.self.id)
@@ -139,8 +139,8 @@ export class DuplicateNodeIds {
   }
 
   #receive(peer: PeerProcess, others: readonly PeerProcess[]): Admission {
-    // Other clusters may use the same ids and still call this address, so learn no addresses from
-    // them.
+    // Other clusters may use the same ids and still connect to this address, so ignore their
+    // advertised addresses.
     // ⚑ founder-looks-where-it-was-told
     if (this.#options.isBootstrapping(peer.node)) return "beside";
     const admission = this.#evaluate(peer, others);

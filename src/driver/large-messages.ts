@@ -1,6 +1,6 @@
 // Splits a request or response that exceeds the peer message size limit into a series of small
-// calls (cluster version 4). Only a few are in flight, so replication and other requests pass in
-// between. If one fails, the whole message counts as lost.
+// calls (cluster version 4). Only a few are in flight, so replication and other requests are not
+// blocked. If one fails, the whole message counts as lost.
 
 import { emptyBytes } from "../base/bytes.js";
 import { bytes, counter, message, struct, within, word } from "../base/shape.js";
@@ -54,7 +54,7 @@ export class LargeMessages {
   /**
    * Returns false if too many bytes are in flight.
    * @param id unique among this node's messages
-   * @param onLoss called once if the message may not arrive, perhaps at once
+   * @param onLoss called once if the message may not arrive, possibly synchronously
    */
   send(to: NodeId, id: number, kind: Kind, whole: Uint8Array, onLoss: () => void): boolean {
     const { clock, call } = this.#options;

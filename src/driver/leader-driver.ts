@@ -33,7 +33,7 @@ export type LeaderDriverOptions = {
   readonly voters: VoterChanges;
   readonly upgrade: ClusterUpgrade;
   readonly send: (to: NodeId, message: LeaseMessage) => void;
-  /** Whether the next tick comes with a heartbeat, for which confirmations may wait. */
+  /** Whether the next tick sends a heartbeat on which confirmations can be piggybacked. */
   readonly isQuiet: () => boolean;
   /** The first command of a new cluster. */
   readonly bootstrap: () => Bootstrap;
@@ -106,7 +106,7 @@ export class LeaderDriver {
     this.#coordinator.receive(from, message, now, readIndex);
   }
 
-  /** The read index that a heartbeat alone proves, if any. */
+  /** The read index confirmed by the heartbeat itself, without a ReadIndex round, if any. */
   #readIndexFor(from: NodeId, message: LeaseMessage): LogIndex | undefined {
     if (message.kind !== "heartbeat" || message.raftTerm === undefined) return undefined;
     // A node that relinquished its lease gets no new one until another node has taken over.

@@ -61,12 +61,12 @@ export class LeaseDriver {
     return this.#holdsAt(now) && this.#waits.isOver({ shard, epoch }, now);
   }
 
-  /** Whether the wait after a takeover is over. A release must await it, too. */
+  /** Whether the takeover wait has elapsed. Releasing a shard requires this too. */
   isTakeoverWaitOver(shard: ShardId, epoch: Epoch): boolean {
     return this.#waits.isOver({ shard, epoch }, this.#options.clock.now());
   }
 
-  /** Whether this process holds a lease from `now` on, for this many milliseconds at least. */
+  /** Whether this process holds a lease for at least `ms` from `now`. */
   isHeldFor(now: Instant, ms: Duration): boolean {
     const { clock, state } = this.#options;
     const { mapVersion } = state();
@@ -93,9 +93,9 @@ export class LeaseDriver {
   }
 
   /**
-   * Whether this process lost its lease so long ago that its region is probably partitioned:
-   * usually, an election fits into a lease. Always false without a home region: requests wait
-   * there, since a busy machine alone may delay an election.
+   * Whether the lease expired so long ago that this region is probably partitioned, given that an
+   * election normally completes within one lease. Always false without a home region, where
+   * requests wait instead, since CPU load alone may delay an election.
    */
   isCutOff(): boolean {
     const { leaseMs, home } = this.#options.state().settings;

@@ -1,5 +1,6 @@
-// Notifies callers of responses that this node could not deliver (PROTOCOL §C1). A notice names the
-// last call concerned, and queues behind the responses that were not lost, so those arrive first.
+// Notifies callers of responses that this node could not deliver (PROTOCOL §C1). A notice
+// identifies the last affected call, and queues behind the responses that were not lost, so those
+// arrive first.
 
 import type { NodeId } from "../model/ids.js";
 

@@ -66,7 +66,7 @@ export type NodeOptions = {
   readonly founders: readonly NodeId[];
   /** Addresses for reaching peers, which override the registry. */
   readonly peers: ReadonlyMap<NodeId, string>;
-  /** The voters' configured addresses. The registry and the voters themselves know newer ones. */
+  /** The voters' configured addresses. Registered and self-reported addresses take precedence. */
   readonly firstAddresses: ReadonlyMap<NodeId, string>;
   /** The number of nodes for which the initial shard placement briefly waits. */
   readonly expectedNodes: number;

@@ -207,7 +207,7 @@ export class NodeDriver {
   /** Whether the peer may belong to another cluster with the same node ids. */
   #isBootstrappingWith(peer: NodeId): boolean {
     if (this.#bootstrap.isOpen) return true;
-    // With a list of identities, the group is known at once, but not who calls under its names ⚑.
+    // Configured store ids fix the membership, but do not verify who connects with those ids ⚑.
     // ⚑ listed-founder-looks-too
     if (this.state.clusterId !== undefined) return false;
     const { self, voters } = this.options;
@@ -400,8 +400,8 @@ export class NodeDriver {
 
   /**
    * Adds a listener for ticks. It is called every 25 ms while something is in progress or
-   * `isWaiting` holds, every 100 while any listener returns "again", and else twice a second. It
-   * receives the longest delay of any tick since its last call.
+   * `isWaiting` holds, every 100 ms while any listener returns "again", and otherwise twice a
+   * second. It receives the longest delay of any tick since its last call.
    */
   onTick(listener: TickListener, isWaiting?: () => boolean): void {
     this.#pacing.listen(listener, isWaiting);
@@ -532,7 +532,7 @@ export class NodeDriver {
   }
 
   #dispatch(from: NodeId, { kind, payload: borrowed }: PeerMessage, now: Instant): void {
-    // The buffer is borrowed, and only replication is careful not to retain it.
+    // The buffer is borrowed, and only replication avoids retaining it.
     const payload = kind === "replication" ? borrowed : new Uint8Array(borrowed);
     switch (kind) {
       case "raft":
@@ -676,7 +676,7 @@ export class NodeDriver {
     this.#process.shards.reconfigure(state, nothing, now);
   }
 
-  /** Submits the node's own commands. Retryable commands get an identity. */
+  /** Submits the node's own commands. Retryable commands get a request id. */
   #submitInternal(command: Command, retry: boolean): void {
     const { clock, identity } = this.options.ports;
     const basisIndex = this.machine.state.appliedIndex;

@@ -14,7 +14,7 @@ import type { Pace } from "./ticker.js";
 
 /** The first cluster version in which all nodes expect an idle leader's infrequent heartbeats. */
 const idleSince = 3;
-/** How long an idle node's heartbeat waits to be sent with a response to the leader. */
+/** How long an idle node's heartbeat waits to be piggybacked on a response to the leader. */
 const piggybackMs = 50;
 /** A process at this utilization does not count as idle, even if nothing changes. */
 const idleUtilizationMax = 0.05;

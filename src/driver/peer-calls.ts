@@ -117,7 +117,7 @@ export type PeerCall<Result> = {
   readonly isComplete?: () => boolean;
   /** The deadline that the peer is given, if it is earlier than `deadline`. */
   readonly serveBy?: Instant;
-  /** Checked at every tick: whether the caller has a reason of its own to resend. */
+  /** Checked at every tick: whether the caller considers the call overdue for a resend. */
   readonly isOverdue?: ((now: Instant) => boolean) | undefined;
   /**
    * Called at most once for each reason. The call stays open, since its response may still come.

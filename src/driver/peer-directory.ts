@@ -1,6 +1,6 @@
-// Tells the transport the cluster's identity and version, and the addresses of its nodes.
-// Configuration files only help to find the others for the first time. After that, the registry is
-// used, and nodes that have moved report their new address.
+// Configures the transport with the cluster's identity and version, and the addresses of its nodes.
+// Configuration files serve only for initial discovery. After that, the registry is used, and nodes
+// that have moved report their new address.
 
 import { type ControlState, initialControlState } from "../control/state/control-state.js";
 import type { NodeId } from "../model/ids.js";
@@ -31,7 +31,8 @@ export class PeerDirectory {
     const before = this.#state;
     this.#state = state;
     const { transport } = this.#options.ports;
-    // Do this first, since nodes that do not support the new version must get no message in it.
+    // Do this first, since nodes that do not support the new version must not receive messages in
+    // its format.
     if (state.clusterVersion !== before.clusterVersion) transport.setVersion(state.clusterVersion);
     if (state.clusterId !== undefined && state.clusterId !== before.clusterId) {
       transport.setCluster(state.clusterId);
@@ -57,10 +58,9 @@ export class PeerDirectory {
   }
 
   /**
-   * Records the address that a process reports. The registry may learn it only after the node has
-   * had a response ⚑: without the node's vote there may be no leader, and the other voters must
-   * respond to it to learn more. But the report may also come from a replaced process. So its
-   * address is used only while nothing responds at the registered one.
+   * Records a process's self-reported address. Waiting for the registry could deadlock ⚑: updating
+   * it needs a leader, whose election may need this node's vote. The report may come from a
+   * replaced process, so the address is used only while the registered one is unreachable.
    */
   learnAddress(node: NodeId, address: string): void {
     // ⚑ peer-says-where-it-is

@@ -9,7 +9,7 @@ import type { Logger } from "../ports/logger.js";
 
 /** The minimum time without messages after which another region counts as unreachable. */
 const unreachableMsMin = 600;
-/** A tick delay of at least this many milliseconds is not counted against peers. */
+/** A tick delay of more than this many milliseconds is not counted against peers. */
 const lateMsMin = 75;
 
 export type RegionWatchOptions = {

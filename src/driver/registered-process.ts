@@ -109,7 +109,7 @@ export function openProcess(member: Member, node: ProcessEnvironment): Registere
   return { member, shards, leases, requests, ages, regions, origins, loadEnds, probe };
 }
 
-/** Reports the replication positions that the leader has asked for. */
+/** Reports the replication positions that the leader requested. */
 export function positionResponse(
   { member, shards }: RegisteredProcess,
   { term, round, shards: requested }: Extract<LeaseMessage, { kind: "position-query" }>,

@@ -1,5 +1,5 @@
-// Registers this process with the control plane. It repeats that until the control state contains
-// it, and again if a delayed registration of an earlier process replaced it.
+// Registers this process with the control plane. It retries until the registration appears in the
+// control state, and registers again if a delayed registration of an earlier process replaced it.
 
 import { after, type Instant, longAgo } from "../base/time.js";
 import type { Bootstrap, SealedReplicas } from "../control/commands/command.js";
@@ -10,7 +10,7 @@ import type { NodeOptions } from "./node-options.js";
 import type { ControlMachine } from "./raft/control-machine.js";
 import type { Submitter } from "./raft/submitter.js";
 
-/** Milliseconds for one attempt. */
+/** The timeout for one attempt. */
 const attemptMs = 2000;
 /**
  * The retry delay for a registration that is logged but not yet applied locally. The delay doubles
@@ -20,9 +20,8 @@ const arrivalMs = { first: 2000, max: 60_000 };
 /** The retry delay while the node's previous process may still be alive. */
 const refusedMs = 50;
 /**
- * After this many milliseconds without a known leader, a registered process registers again, which
- * changes nothing. If its node was removed while it was unreachable, it would not find out
- * otherwise.
+ * After this many milliseconds without a known leader, a registered process repeats its idempotent
+ * registration. This is its only way to detect that its node was removed while unreachable.
  */
 const silenceMs = 5000;
 
@@ -37,7 +36,7 @@ export class Registration {
   #leaderAt: Instant = longAgo;
   /** When this process lost track of the leader; undefined while a leader is known. */
   #aloneSince: Instant | undefined;
-  /** The random id of this process, and the number of times that it has registered anew. */
+  /** The random id of this process, and the number of times that it has re-registered. */
   readonly #process: string;
   #bootId: string;
   #restarts = 0;
@@ -101,7 +100,7 @@ export class Registration {
     return own;
   }
 
-  /** Registers if that is necessary. */
+  /** Submits a registration if one is due. */
   tick(now: Instant): void {
     const state = this.#machine.state;
     const { self: own, onFatal } = this.#options;

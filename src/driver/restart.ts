@@ -40,7 +40,10 @@ export class Restart {
   /** The shards being restored, and when the last part arrived. */
   #reading: { readonly shards: ShardTable; lastContactAt: Instant } | undefined;
 
-  /** @param onDamage the checkpoint is unreadable: the process must register without it */
+  /**
+   * @param onDamage called if the checkpoint is unreadable, so that the process registers without
+   * it
+   */
   constructor(ports: RestartPorts, onDamage: () => void) {
     this.#ports = ports;
     this.#onDamage = onDamage;
@@ -60,7 +63,7 @@ export class Restart {
     return this.#previous?.copies.copies.find((replica) => replica.shard === shard)?.last;
   }
 
-  /** Reads the replicas with which this process was registered into its shards. */
+  /** Loads the checkpointed replicas that this process registered into the shard table. */
   read(shards: ShardTable, state: ControlState): void {
     const { checkpoints, clock, logger } = this.#ports;
     const left = this.#previous;
@@ -131,7 +134,7 @@ export class Restart {
     this.#abandon(`the disk has not responded for ${readTimeoutMs / 1000} s`);
   }
 
-  /** Abandons the restore, because the process that it was for has been replaced. */
+  /** Abandons the restore, because this process's registration was superseded. */
   interrupt(): void {
     // ⚑ replaced-reads-no-more
     this.#reading = undefined;
@@ -173,7 +176,7 @@ export class Restart {
     }
     const copies: SealedReplicas["copies"][number][] = [];
     const wall = clock.wall();
-    // Stopping empties the stores. What is written after that must not pass for a whole replica ⚑.
+    // Stopping empties the stores. A replica written after that must not be recorded as complete ⚑.
     // ⚑ emptied-copy-is-not-kept
     const isCutShort = (): boolean => clock.now() >= deadline || shards.isStopped;
     const isOrdered = state.clusterVersion >= unevictableFirstSince;

@@ -15,8 +15,8 @@ import type { Clock } from "../ports/clock.js";
 import type { Timer, Timers } from "../ports/timers.js";
 
 /**
- * `busy`: something is in progress. `watchful`: nothing is, but clients or other regions may need
- * something at any moment. `quiet`: there is nothing but the regular messages between nodes.
+ * `busy`: work is in progress. `watchful`: idle, but clients or other regions need timely ticks.
+ * `quiet`: only heartbeats are exchanged.
  */
 export type Pace = "busy" | "watchful" | "quiet";
 

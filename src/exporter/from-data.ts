@@ -1,4 +1,4 @@
-// Exports what a stopped node has on disk: its shutdown checkpoint, and its journal for the slots
+// Exports a stopped node's data directory: its shutdown checkpoint, and its journal for the slots
 // that the checkpoint lacks. A folder of journal files that were set aside is read the same way.
 
 import { existsSync, statSync } from "node:fs";
@@ -80,7 +80,7 @@ export class DataExport {
     this.#target.declare([...(this.#metadata?.state.namespaces.values() ?? [])]);
   }
 
-  /** Its shards are interleaved, so all of them are in memory at once, as they were in the node. */
+  /** The checkpoint's shards are interleaved, so all are loaded into memory at once. */
   async #readCheckpoint(): Promise<void> {
     const checkpoint = await openCheckpoints(this.#directory);
     if (checkpoint.damage !== undefined) this.#damaged(`the checkpoint: ${checkpoint.damage}`);

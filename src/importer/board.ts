@@ -1,6 +1,6 @@
 // Coordinates live migrations from Redis through the namespace `imports`, which holds each
-// importer's claim and progress, the source server's address, and operators' requests to switch or
-// go back.
+// importer's claim and progress, the source server's address, and operators' cutover and rollback
+// requests.
 
 import { CacheError } from "../model/cache-error.js";
 import type { ImportPhase } from "../model/namespace-config.js";
@@ -44,7 +44,7 @@ export type ImportStatus = {
   readonly deafness: string | null;
   /** The current error, if any. */
   readonly trouble: string | null;
-  /** The last completed request to switch or go back, with the reason if it was refused. */
+  /** The last completed cutover or rollback request, with the reason if it was refused. */
   readonly answer: { readonly id: string; readonly refusal: string | null } | null;
 };
 
@@ -96,8 +96,8 @@ export class Board {
   }
 
   /**
-   * Announces that this importer owns the namespace. Returns the version of its claim, which grows
-   * from claim to claim; undefined means another importer has it.
+   * Claims the namespace for this importer. Returns the claim's version, which increases with each
+   * claim, or undefined if another importer holds it.
    */
   async claim(status: ImportStatus): Promise<number | undefined> {
     const key = `status:${status.namespace}`;
@@ -137,7 +137,7 @@ export class Board {
     await this.#items().set(`record:${namespace}`, record, { ttl: "none" });
   }
 
-  /** Records a new migration, and discards what an earlier one has left. */
+  /** Records a new migration, and discards the state of any earlier one. */
   async begin(namespace: string, source: string): Promise<void> {
     const stale = [
       noteKey("script", namespace),

@@ -26,7 +26,7 @@ type StreamHeader = {
   readonly configVersion: number;
 };
 
-/** Milliseconds for a node to open a stream: it may wait five seconds itself. */
+/** The timeout for opening a stream. The node itself may wait for up to five seconds. */
 const openMsMax = 7000;
 
 /** Connects to any responsive node, and fails over to another if it goes down. */

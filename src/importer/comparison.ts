@@ -49,7 +49,7 @@ function elementsOf([name, ...args]: Part): string[] {
   if (size === undefined) return [];
   return Array.from({ length: texts.length / size }, (_, at) => {
     const [first = "", second] = texts.slice(at * size, (at + 1) * size);
-    // Servers write the same score with more or fewer digits.
+    // Servers format the same score with different precision.
     const head = name === "ZADD" ? String(Number(first.replace("inf", "Infinity"))) : first;
     return JSON.stringify([name, head, second]);
   });

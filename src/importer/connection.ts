@@ -60,7 +60,7 @@ export class Connection {
     return this.#endReason !== undefined;
   }
 
-  /** The reply, which may be an error of the server. @throws {Unreachable} */
+  /** Returns the raw reply, which may be an error reply. @throws {Unreachable} */
   send(command: Command): Promise<Uint8Array> {
     if (this.#endReason !== undefined) {
       return Promise.reject(new Unreachable(this.#endReason, false));

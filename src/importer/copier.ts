@@ -31,7 +31,7 @@ const skippedMax = 10_000;
 /** The window in which a key's changes are coalesced into one copy. */
 const coalesceMs = 20;
 const checkMs = 1000;
-/** Milliseconds for which a failure is shown. */
+/** How long a failure remains in the status. */
 const problemMs = 6000;
 /**
  * After a large or slow key is copied in full, its next copy is delayed by five times that
@@ -123,7 +123,7 @@ export class Copier {
     void this.#repeat(checkMs, () => this.#checkTarget());
   }
 
-  /** Resolves once nothing is being written any more. */
+  /** Resolves once all in-flight copies have finished. */
   async stop(): Promise<void> {
     this.#end.abort();
     this.#watch?.close();
@@ -223,7 +223,7 @@ export class Copier {
     }
   }
 
-  /** Removes the keys that `from` lacks, unless they could never have been there. */
+  /** Removes the keys that `from` lacks, except those that could not have been copied to it. */
   async prune(throwIfCancelled?: () => void): Promise<void> {
     const { from, to } = this.#options;
     await this.#eachKey(to, async (key) => {

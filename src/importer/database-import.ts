@@ -129,7 +129,7 @@ export class DatabaseImport {
     return true;
   }
 
-  /** Keeps the source's keyspace notifications flowing while it is authoritative. */
+  /** Forwards the source's keyspace notifications while it is authoritative. */
   forwardEvents(): Promise<void> {
     return this.#events.update(this.#namespace);
   }
@@ -140,7 +140,7 @@ export class DatabaseImport {
     if (copier.isForward) return;
     const latest = await board.latestFlushes(name);
     const applied = await board.appliedFlushes(name);
-    // A missing flush marker indicates lost data, which the source server must keep.
+    // A missing flush marker indicates data loss, which must not propagate to the source.
     const isFlushed =
       applied !== undefined &&
       (latest.generation > applied.generation || (latest.note > 0 && latest.note !== applied.note));

@@ -1,5 +1,5 @@
-// Warns when data that its source kept on disk is imported into memory alone. The import does
-// not make its target durable itself, since that also turns eviction off.
+// Warns when a source with persistence is imported into non-durable namespaces. The import does not
+// make its target durable itself, since that also turns eviction off.
 
 import type { CacheClient } from "../sdk/cache-client.js";
 import type { ImportOptions } from "./importer.js";

@@ -205,7 +205,7 @@ export class Enrollment {
     return { database, namespace, source, old: await openSource(this.#sourceAddress, database) };
   }
 
-  /** The namespace, if its import has yet to begin. @throws {CacheError} when it cannot */
+  /** Returns the namespace if its import has not begun. @throws {CacheError} if it is unsuitable */
   async #checked(one: EnrolledDatabase, phase: Phase): Promise<NamespaceView | undefined> {
     const { cache, isExplicit } = this.#parts;
     const { namespace: name, old, source } = one;
@@ -251,7 +251,7 @@ export function isInProgress({ config }: NamespaceView): boolean {
   return config.import !== "none" && config.import !== "finished";
 }
 
-/** Copies would overwrite the keys of a server that has nothing to do with the import. */
+/** Checks the recorded source, so that copying cannot overwrite the keys of an unrelated server. */
 export async function requireSource(
   { namespace, source }: EnrolledDatabase,
   board: Board,

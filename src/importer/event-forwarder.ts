@@ -6,7 +6,7 @@ import type { NamespaceView } from "../sdk/admin/admin-view.js";
 import { bytesOf, type Connection, listOf, messageOf, textOf } from "./connection.js";
 import type { Sides } from "./redis-server.js";
 
-/** Further events are dropped, as a node drops them for slow subscribers. */
+/** Events beyond this limit are dropped, as a node does for slow subscribers. */
 const inFlightMax = 50_000;
 
 export class EventForwarder {

@@ -72,7 +72,7 @@ export class Importer implements AsyncDisposable {
   /**
    * Checks both sides and starts the import, which then survives failures of either side.
    * @throws {CacheError} ORIGIN_FAILED when the source server cannot be used
-   * @throws {CacheError} INVALID_ARGUMENT when a namespace cannot take the import
+   * @throws {CacheError} INVALID_ARGUMENT when a namespace is unsuitable for the import
    */
   static async start(options: ImportOptions, parts: ImporterParts): Promise<Importer> {
     const enrollment = new Enrollment(sourceAddressOf(options), options, parts);

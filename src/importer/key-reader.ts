@@ -19,7 +19,7 @@ import { type ParsedReply, ServerError } from "../resp/reply-parser.js";
 import { bytesOf, type Command, contentOf, listOf, textOf } from "./connection.js";
 import type { RedisServer } from "./redis-server.js";
 
-/** Elements in one reply. */
+/** The number of elements requested per page. */
 const pageSize = 500;
 
 /** DUMP blocks the server, so longer collections are read in pages if that omits no element. */
@@ -68,7 +68,7 @@ export async function readKey(
     const isDumped = name === "list" || length <= dumpedLengthMax;
     return { expiresAt, length, parts: isDumped ? readDump(server, key, paged) : paged };
   }
-  // A string may have 512 MiB, so avoid reading it needlessly.
+  // A string may be up to 512 MiB, so avoid reading it needlessly.
   const commands = [
     ["GETRANGE", key, 0, limits.valueBytesMax],
     ["PTTL", key],
@@ -143,7 +143,7 @@ async function* readHash(server: RedisServer, key: Uint8Array): AsyncIterable<Pa
   }
 }
 
-/** Empty if the server is too old for fields that expire. */
+/** Returns an empty list if the server does not support field expiry. */
 async function fieldTtls(server: RedisServer, key: Uint8Array, names: readonly Uint8Array[]) {
   if (names.length === 0) return [];
   return listOf(await callIfAvailable(server, key, "HPTTL", "FIELDS", names.length, ...names));
@@ -167,7 +167,10 @@ async function* readSortedSet(server: RedisServer, key: Uint8Array): AsyncIterab
   }
 }
 
-/** A push or pop shifts the pages, so a list that will not be read again needs one reply. */
+/**
+ * A push or pop shifts the pages, so a list that will not be read again is read in a single
+ * request.
+ */
 async function* readList(
   server: RedisServer,
   key: Uint8Array,

@@ -34,7 +34,7 @@ const transientErrors = [
   ...["WRONGTYPE", "NOGROUP", "ERR no such key"],
 ];
 
-/** Whether the same copy may succeed later. A key that changes while it is read has such errors. */
+/** Whether a retry may succeed, as when the key changed while it was being read. */
 export function isTransient(error: unknown): boolean {
   if (!(error instanceof ServerError)) return error instanceof Unreachable;
   return transientErrors.some((beginning) => error.message.startsWith(beginning));

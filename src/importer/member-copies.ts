@@ -3,7 +3,8 @@
 // not depend on the size of the key.
 //
 // Until those members are copied, notifications for the key are assumed to come from that command.
-// This can hide a direct write, so the whole key is also copied periodically and before a cutover.
+// This can hide a direct write, so the key is also copied in full periodically and before a
+// cutover.
 
 import { ServerError } from "../resp/reply-parser.js";
 import { bytesOf, type Command, contentOf, listOf, textOf } from "./connection.js";
@@ -50,12 +51,12 @@ export function membersOf(commands: readonly Args[]): ReadonlyMap<string, Args> 
   return members;
 }
 
-/** Keys are named as by {@link textOf}. */
+/** Keys are identified by their {@link textOf} encoding. */
 export class MemberCopies {
   readonly #sides: Sides;
   readonly #large = new Map<string, Access>();
   readonly #open = new Map<string, OpenKey>();
-  /** When a notification was first attributed since the key's last whole copy. */
+  /** When a notification was first attributed since the key's last full copy. */
   readonly #attributedAt = new Map<string, number>();
 
   constructor(sides: Sides) {
@@ -102,7 +103,7 @@ export class MemberCopies {
     return [...this.#attributedAt].flatMap(([name, at]) => (at < before ? name : []));
   }
 
-  /** Call before a key is read whole. */
+  /** Call before a full copy of a key. */
   beginWhole(name: string): void {
     this.#attributedAt.delete(name);
     this.#open.get(name)?.members.clear();
@@ -117,7 +118,7 @@ export class MemberCopies {
   }
 
   /**
-   * Copies the waiting members and the TTL. Returns false if the key must be copied whole.
+   * Copies the pending members and the TTL. Returns false if the key needs a full copy.
    * @param caughtUp resolves once the notifications of completed writes have arrived
    */
   async copy(name: string, caughtUp: () => Promise<void>): Promise<boolean> {

@@ -12,7 +12,7 @@ import { isInProgress } from "./enrollment.js";
 export type ImportView = {
   readonly namespace: string;
   readonly phase: ImportPhase;
-  /** Null means that no importer runs. */
+  /** Null if no importer is running. */
   readonly status: ImportStatus | null;
 };
 

@@ -49,7 +49,7 @@ export class RdbFile implements Disposable {
   }
 
   /**
-   * Reads the whole file once, so that a damaged one imports nothing.
+   * Validates the entire file first, so that nothing is imported from a corrupt one.
    * @throws {CacheError} INVALID_ARGUMENT naming the file, the offset and the cause
    */
   static async open(path: string, options: RdbOptions = {}): Promise<RdbFile> {
@@ -157,7 +157,7 @@ function readProperty(
   return undefined;
 }
 
-/** The base of an append-only file still has the keys that were changed or deleted since. */
+/** Rejects the base of an append-only file, which lacks all later changes and deletions. */
 function checkProperty(name: string, value: string, { allowIncomplete }: RdbOptions): void {
   if (allowIncomplete || !/^aof-(?:base|preamble)$/.test(name) || value === "0") return;
   const cause = "this is the base of an append-only file (AOF), which lacks all later changes";

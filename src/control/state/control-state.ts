@@ -55,8 +55,8 @@ const node = joined(
      */
     leftAt: omittable(since(3, optional(double()), undefined), undefined),
     /**
-     * Set from when it joins until it has its share of the shards, or an operator cancels the
-     * rebalance.
+     * Set from the time the node joins until it has its share of the shards, or an operator cancels
+     * the rebalance.
      */
     isNewcomer: omittable(since(3, optional(flag), undefined), undefined),
   }),
@@ -83,7 +83,7 @@ const namespace = struct({
   version: counter(),
   /** The highest version known to be applied by all primaries. */
   effectiveVersion: counter(),
-  /** Counts flushes from 1. */
+  /** Starts at 1 and increases with each flush. */
   generation: counter(),
   config: namespaceConfig,
   /**
@@ -91,9 +91,9 @@ const namespace = struct({
    * no effect, since applications would suddenly read older values.
    */
   hasReadMode: omittable(since(2, optional(flag), undefined), undefined),
-  /** No lock with a longer TTL was granted; undefined means none was granted. */
+  /** The longest TTL of any granted lock, as an upper bound; undefined if none was granted. */
   lockTtlMs: omittable(since(4, optional(counter()), undefined), undefined),
-  /** The index of the entry that last linked it; undefined means unknown, or it never was. */
+  /** The log index at which the namespace was last linked; undefined if unknown or never. */
   linkedAt: omittable(since(5, optional(counter()), undefined), undefined),
   /** The settings that CONFIG SET has changed, with the values that they had before. */
   overridden: omittable(since(5, optional(list(override)), undefined), undefined),
@@ -128,7 +128,7 @@ const loss = struct({
   }),
   /** Set if no failover happened, but an outage made items of these namespaces stale. */
   staleIn: omittable(since(4, optional(list(text())), undefined), undefined),
-  /** The outcome for the shard's durable namespaces; undefined if it matches the others'. */
+  /** The outcome for the shard's durable namespaces; undefined if it is the same for all. */
   durable: omittable(since(4, optional(word(durableOutcomes)), undefined), undefined),
   /** Set if an exact journal could not be checked against those of all other in-sync replicas. */
   isUnconfirmed: omittable(since(5, optional(flag), undefined), undefined),

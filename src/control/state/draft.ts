@@ -228,8 +228,8 @@ export class Draft {
 }
 
 /**
- * Removes the operations that ended first, beyond the limit. Operations in progress stay, and so do
- * their parts, which show their progress.
+ * Removes the operations that ended first, beyond the limit. Operations in progress stay, as do
+ * their child moves, which record their progress.
  */
 function withoutOldest(operations: Operations, inProgress: Operations): Operations {
   if (operations.size - inProgress.size <= limits.operationRowsMax) return operations;

@@ -10,7 +10,7 @@ type Namespaces = Pick<ControlState, "namespaces">;
 /** Cached, since every entry and shard needs this and there may be thousands of namespaces. */
 const known = new WeakMap<ControlState["namespaces"], readonly NamespaceRecord[]>();
 
-/** In the order of their ids. */
+/** Returns the durable namespaces, ordered by id. */
 export function durableNamespaces({ namespaces }: Namespaces): readonly NamespaceRecord[] {
   const durable =
     known.get(namespaces) ??

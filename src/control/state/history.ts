@@ -49,7 +49,7 @@ export type HistoryKind =
 
 /**
  * There may be hundreds of these rows, so they are removed first. A rebalance writes most of them.
- * Every shard of a failed node reports its loss, which the table of losses keeps anyway.
+ * Every shard of a failed node reports its loss, which the loss table also records.
  */
 const routine: ReadonlySet<string> = new Set<HistoryKind>([
   "hand-over",

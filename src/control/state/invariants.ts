@@ -53,7 +53,7 @@ export function brokenState(state: ControlState): Violation {
   );
 }
 
-/** Leases are never longer than the wait for their end. */
+/** The lease duration must not exceed the failover wait. */
 function settingsViolation({ settings }: ControlState): Violation {
   const { leaseMs, leaseWaitMs, leaseGoalMs = leaseMs } = settings;
   if (leaseMs > leaseWaitMs) return "I7: the lease duration exceeds the failover wait";
@@ -97,9 +97,7 @@ function shardsViolation(before: ControlState, after: ControlState): Violation {
   return undefined;
 }
 
-/**
- * The sets of one shard: in-sync members have replicas, no node appears twice, none is stale (I15).
- */
+/** Checks a shard's members: in-sync ones have replicas, and none is duplicated or stale (I15). */
 function shardViolation(state: ControlState, shard: Shard): Violation {
   const replicas = replicasOf(shard);
   const holders = holdersOf(shard);

@@ -39,7 +39,7 @@ const commonFields = {
 const onShard = {
   ...commonFields,
   shard: counter<ShardId>(),
-  /** The shard's epoch when it was requested. */
+  /** The shard's epoch when the operation was requested. */
   basis: counter<Epoch>(),
 };
 
@@ -85,8 +85,8 @@ export const operation = joined(
       phase: word(["moving", "done", "aborted"]),
     }),
     /**
-     * Splits a shard at a slot. Queued until the primary has released it to itself, which may take
-     * several attempts; then one entry makes two shards.
+     * Splits a shard at a slot. Queued until the primary has paused the shard (a handover to
+     * itself), which may take several attempts; then one log entry creates both shards.
      */
     split: struct({
       ...onShard,
@@ -99,7 +99,7 @@ export const operation = joined(
     }),
     /**
      * Merges two adjacent shards. Queued while `other` moves to the nodes of `shard`, and until
-     * their primary has released both to itself. `shard` has the lower id, and keeps it.
+     * their primary has paused both. `shard` has the lower id, and keeps it.
      */
     merge: kindSince(
       3,
@@ -167,7 +167,9 @@ export function mergeOf(inProgress: Operations): MergeOperation | undefined {
   return undefined;
 }
 
-/** The shards that pause for a merge: the two, and the last one, which gets the freed id. */
+/**
+ * The shards that pause for a merge: the merged pair, and the last shard, which gets the freed id.
+ */
 export function pausedBy(merge: MergeOperation, shards: readonly Shard[]): readonly Shard[] {
   const ids = new Set([merge.shard, merge.other, shards.length - 1]);
   return [...ids].flatMap((id) => shards[id] ?? []);

@@ -1,5 +1,5 @@
-// Immutable maps in key order, so that every node iterates them alike, and lists that drop their
-// oldest elements.
+// Immutable maps in key order, so that every node iterates them identically, and lists that drop
+// their oldest elements.
 
 /** Orders text by code unit, numbers by value. */
 function compareKeys<K extends string | number>(a: K, b: K): number {

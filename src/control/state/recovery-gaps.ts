@@ -27,7 +27,7 @@ export function mergedGaps(parts: readonly Shard[]): Shard["gaps"] {
   return all.length === 0 ? undefined : bounded(all);
 }
 
-/** Merges the oldest gaps. A wider gap only keeps more files. */
+/** Merges the oldest gaps. A wider gap is safe: it only retains more files. */
 function bounded(gaps: readonly RecoveryGap[]): readonly RecoveryGap[] {
   const [a, b, ...rest] = gaps;
   if (gaps.length <= gapsMax || a === undefined || b === undefined) return gaps;

@@ -47,7 +47,7 @@ export function sourceOf(cluster: Cluster, shard: Shard): Source {
   if (unanswered.length > 0 && !recovery.isOverdue) return { kind: "wait", nodes: unanswered };
 
   const [best] = ranked;
-  // Without any offer, only an operator may give the data up.
+  // Without any offer, only an operator may accept the data loss.
   // ⚑ members-are-awaited
   if (awaited.length > 0 && (!recovery.isOverdue || best === undefined)) {
     return { kind: "wait", nodes: awaited };

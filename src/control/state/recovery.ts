@@ -10,11 +10,11 @@ import { appended } from "./ordered.js";
 
 /**
  * How far the new generation starts above the old one, in log indexes and terms. Surviving old
- * nodes never get that far, so epochs never fall and no old voter is followed.
+ * nodes never get that far, so epochs never decrease and no old voter is accepted as leader.
  */
 export const generationStep = 2 ** 32;
 
-/** A bound on the epochs that the lost voters may have started without the survivor. */
+/** A bound on the epochs that the lost voters may have started unknown to the surviving node. */
 const unknownEpochsMax = 4096;
 
 /**

@@ -4,7 +4,7 @@
 import type { Incarnation, NodeId } from "../../model/ids.js";
 import type { Member, NodeState } from "../../model/shard-map.js";
 
-/** The fields that decide whether a member counts; both control state and shard map have them. */
+/** The fields that determine a member's eligibility, common to control state and shard map. */
 export type NodeStatus = { readonly incarnation: Incarnation; readonly state: NodeState };
 
 export type Registry<T extends NodeStatus = NodeStatus> = ReadonlyMap<NodeId, T>;

@@ -42,8 +42,8 @@ function addressesOf(nodes: ControlState["nodes"]): ReadonlyMap<NodeId, NodeAddr
 let lastTable = { shards: [] as readonly Shard[], table: new Uint16Array(slotCount) };
 
 /**
- * Slot → index into `shards`, 16,384 entries. Do not change it: all shard lists with the same slots
- * share it.
+ * Maps each slot to an index into `shards`. Do not modify the result: all shard lists with the same
+ * slots share it.
  */
 export function slotTableOf(shards: readonly Shard[]): Uint16Array {
   if (haveEqualSlots(lastTable.shards, shards)) return lastTable.table;

@@ -18,9 +18,9 @@ export type Site = {
 type SiteBasis = Pick<ControlState, "settings" | "nodes">;
 
 /**
- * The sites of all shards' replicas, the primaries' first. While the home region has no eligible
- * node, the next region takes its place.
- * @param excluding nodes that do not count, besides those that are gone
+ * The sites of all shards' replicas, starting with the site of the primaries. While the home region
+ * has no eligible node, the next region takes its place.
+ * @param excluding nodes to ignore, in addition to GONE nodes
  */
 export function sitesOf(
   { settings, nodes }: SiteBasis,
@@ -60,7 +60,7 @@ export function replicasAt(sites: readonly Site[]): number {
   return sites.reduce((sum, { copies }) => sum + copies, 0);
 }
 
-/** The regions with nodes: the chosen ones in their order, then those with more memory. */
+/** The regions that have nodes: the chosen ones in order, then the others by descending memory. */
 function regionsFrom(chosen: readonly string[], nodes: readonly NodeRecord[]): readonly string[] {
   const rank = (region: string): number => {
     const rank = chosen.indexOf(region);

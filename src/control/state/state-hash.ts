@@ -26,8 +26,8 @@ const single = struct({
 type HashOfMap<K, T> = (map: ReadonlyMap<K, T>) => number;
 
 /**
- * The hashes so far, separate for each cluster version ⚑: a record has other bytes in the next
- * version, and a node that began from a snapshot has no hashes of the older one.
+ * Memoized hashes, separate for each cluster version ⚑: a record's encoding differs between
+ * versions, and a node restored from a snapshot has no hashes from the older one.
  */
 const hashers = new Map<ClusterVersion, StateHasher>();
 
@@ -89,7 +89,7 @@ class StateHasher {
   #hashOfList<T extends object>(list: readonly T[], shape: Shape<T>): number {
     return this.#once(list, () => {
       const before = this.#lists.get(shape) ?? { list: [], hashes: new Uint32Array() };
-      // The list grows at its end and loses its first records.
+      // Records are appended at the end and dropped from the start.
       const lost = Math.max(0, before.list.indexOf(list[0]));
       const hashes = new Uint32Array(list.length);
       for (let at = 0; at < list.length; at++) {
@@ -104,9 +104,9 @@ class StateHasher {
   }
 
   /**
-   * Hashes maps of such records, each of which shares most of its parts with the previous one. Maps
-   * on other nodes may be partitioned differently, so the hashes are added: that avoids rehashing a
-   * part that was seen before. Version 1 chains them.
+   * Returns a hash function for maps of these records. Successive maps share most of their parts.
+   * Maps on other nodes may be partitioned differently, so the hashes are added: that avoids
+   * rehashing a part that was seen before. Version 1 chains them.
    */
   #hasherOf<K extends string | number, T extends object>(shape: Shape<T>): HashOfMap<K, T> {
     const hashesOf = ofPart(({ values }: MapPart<K, T>) => {

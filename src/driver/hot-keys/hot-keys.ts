@@ -70,7 +70,7 @@ export class HotKeys {
     this.#capacity = min;
   }
 
-  /** The keys that are hot now, the heaviest first. */
+  /** The keys that are hot now, heaviest first. */
   get list(): readonly HotKey[] {
     return this.#hot;
   }
@@ -109,7 +109,7 @@ export class HotKeys {
     const before = new Set(this.#hot);
     for (const use of uses) {
       const previous = this.#hot.find((one) => isSame(one, use));
-      // A key that clients keep near looks cold here, would be given up, and be hot again ⚑.
+      // A near-cached key would otherwise appear cold, lose its hint and become hot again ⚑.
       // ⚑ near-reads-count
       const demand = use.cost + use.nearReads;
       const weight = demand / seconds / this.#capacity;

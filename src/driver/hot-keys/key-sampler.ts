@@ -1,5 +1,5 @@
-// Estimates how much of a node's work each key makes up. It samples a few thousand requests a
-// second, however many there are, and remembers only the heaviest keys. Hot path: bench:engine.
+// Estimates each key's share of a node's load. It samples a few thousand requests a second,
+// regardless of traffic, and tracks only the heaviest keys. Hot path: bench:engine.
 
 import { hash32 } from "../../base/hash.js";
 import { Random } from "../../base/random.js";
@@ -22,7 +22,7 @@ export type KeyUse = {
 
 /** The number of counters. Any key with more than 1/64 of the load is detected. */
 const capacity = 64;
-/** After this many requests, the sampler skips every second one, then three of four, and so on. */
+/** After this many samples, the sampling interval doubles. */
 const samplesPerStep = 1024;
 /** Bytes of a value that cost as much as a small request. */
 const bytesPerUnit = 8192;
@@ -44,12 +44,12 @@ export class KeySampler {
   #samples = 0;
   #cost = 0;
 
-  /** Whether to sample this request. Call this once for each. */
+  /** Whether to sample this request. Call this once per request. */
   isNext(): boolean {
     return --this.#skip <= 0;
   }
 
-  /** Samples a read if {@link isNext} selects it. @param bytes the size of the value */
+  /** Samples a read that {@link isNext} has selected. @param bytes the size of the value */
   read(namespace: ResolvedNamespace, key: Uint8Array, bytes: number): void {
     this.#sample(namespace, key, "reads", bytes);
   }

@@ -55,7 +55,7 @@ export class Catalog {
     this.isLoaded = this.#earlier.length === 0;
   }
 
-  /** Reads the headers of earlier processes. */
+  /** Reads the headers of the segments that earlier processes wrote. */
   *load(): Task<void> {
     for (const file of this.#earlier) this.#register(file, yield* this.#headerOf(file));
     this.isLoaded = true;

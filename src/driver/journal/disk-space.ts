@@ -25,7 +25,7 @@ export type DiskSpaceParts = {
 
 const reserveBytes = 56 * 1024 * 1024;
 const remeasureMs = 250;
-/** How long the deletion of the files that a base has replaced may take. */
+/** The time allowed for deleting the files that a base has replaced. */
 const deletionMs = 2000;
 
 export class DiskSpace {

@@ -32,7 +32,7 @@ import {
 import { overlapOf } from "./slot-ranges.js";
 import { runTask, type Task } from "./task.js";
 
-/** The part of a shard's driver that journals use. */
+/** The part of a shard's driver that the journals use. */
 type JournaledShard = {
   readonly shard: ShardId;
   readonly record: Shard | undefined;

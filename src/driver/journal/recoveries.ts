@@ -46,7 +46,7 @@ type Replayed = Piece & { readonly store: ShardStore };
 type Attempt = {
   readonly since: Epoch;
   readonly seenAt: Instant;
-  /** The time already spent waiting for the same nodes, on account of unevictable items. */
+  /** The time already spent waiting for the same nodes, because of unevictable items. */
   readonly waitedMs: number;
   /** `failed` means the journal cannot be read, or does not fit into memory. */
   phase: "new" | "surveying" | "surveyed" | "replaying" | "replayed" | "failed";

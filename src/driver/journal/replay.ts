@@ -150,7 +150,8 @@ export function applyFrame(
       const { sequence, record, time } = decodeStreamRecord(reader);
       store.apply(sequence, record, time);
     }
-    // Replaced collections and expired items would otherwise take more memory than they ever did.
+    // Replaced collections and expired items would otherwise take more memory than they did
+    // originally.
     store.sweep(last, 8 + (body.length >>> 6));
   }
 }

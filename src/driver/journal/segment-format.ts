@@ -32,7 +32,7 @@ import type { JournalFiles } from "../../ports/journal-files.js";
 
 /**
  * A segment starts with `header` and `tables`. Then `records` are interleaved with the `items` of
- * its base, up to `baseEnd`. `end` says that its process acknowledged nothing beyond it.
+ * its base, up to `baseEnd`. `end` records that the writer acknowledged nothing beyond it.
  */
 export const frameKinds = {
   header: 1,
@@ -62,7 +62,7 @@ const header = struct({
   storeId: text<StoreId>(),
   incarnation: counter<Incarnation>(),
   bootId: text(),
-  /** With `off`, the segment is a lone base, or just marks the end of journaling. */
+  /** With `off`, the segment contains only a base, or just marks the end of journaling. */
   mode: word(journalModes),
   slots,
   namespaces: list(counter<NamespaceId>()),

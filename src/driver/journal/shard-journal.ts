@@ -21,7 +21,10 @@ import { SegmentWriter } from "./segment-writer.js";
 
 /** How a new segment inherits earlier items without waiting for its base. */
 export type Inheritance = Pick<SegmentHeader, "parents" | "merge"> & {
-  /** The mode that all parents were written in; undefined means none, or they were ended. */
+  /**
+   * The mode that all parents were written in; undefined if the new segment must await its first
+   * sync.
+   */
   readonly mode: JournalMode | undefined;
   /** The namespaces with items that the parents do not have. */
   readonly lacking: ReadonlySet<NamespaceId>;
@@ -58,7 +61,10 @@ const syncMs = 1000;
 const shrinkCheckMs = 10_000;
 /** The initial and maximum backoff before a failed journal restarts. */
 const retryMs = { first: 1000, most: 8000 };
-/** A base scans all items of the shard, so each of them postpones the next by this many bytes. */
+/**
+ * A base scans all items of the shard, so each non-durable item delays compaction by this many
+ * bytes.
+ */
 const slackPerItem = 16;
 /** The maximum number of chunks that a base writes in one turn to keep up with the records. */
 const chunksPerTurnMax = 32;
@@ -417,7 +423,7 @@ export class ShardJournal implements ReplicaJournal {
     this.#reviewAtBytes = segment.bytes + slackBytes / 8;
     if (segment.bytes <= slackBytes) return;
     const limit = this.#limit();
-    // The live data may be larger than it seems, by one record at most.
+    // The live data may be underestimated by at most one deferred record.
     if (this.#replica().store.hasDeferred && segment.bytes <= limit + 2 * limits.longStepBytesMax) {
       this.#reviewAtBytes = segment.bytes;
       this.#watchSize(writer);

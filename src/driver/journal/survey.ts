@@ -12,8 +12,8 @@ import { overlapOf, withoutRange } from "./slot-ranges.js";
 import { resultOf, type Task } from "./task.js";
 
 /**
- * The valid frames of a segment. Offsets are those of a frame's end; infinite means that it is
- * missing.
+ * The valid frames of a segment. Each offset marks the end of a frame, or is infinite if that frame
+ * is missing.
  */
 export type Scan = {
   readonly header: SegmentHeader;
@@ -22,7 +22,7 @@ export type Scan = {
   baseEndAt: number;
   position: Position | undefined;
   isEnded: boolean;
-  /** `torn` means invalid bytes that a power cut explains, since they were never synced. */
+  /** `torn` means invalid bytes that were never synced, as expected after a power failure. */
   damage: "corrupt" | "truncated" | "torn" | undefined;
 };
 

@@ -16,7 +16,7 @@ export function* resultOf<T>(start: (done: (result: T) => void) => void): Task<T
   return result as T;
 }
 
-/** Runs a task to its end, and passes on its result or its error. */
+/** Runs a task to completion and reports its result or error. */
 export function settleTask<T>(
   task: Task<T>,
   done: (result: T) => void,

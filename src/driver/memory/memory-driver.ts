@@ -181,7 +181,7 @@ export class MemoryDriver {
     const { accounts } = this;
     const paused = accounts.pausedOn(from);
     if (accounts.receive(from, grant)) this.isRoomGranted = true;
-    // Nothing else would continue their catch-ups before the next tick.
+    // Otherwise the paused catch-ups would resume only at the next tick.
     for (const shard of paused) {
       const driver = this.#drivers.get(shard);
       if (driver !== undefined && !accounts.isPaused(from, shard)) this.#options.drainSoon(driver);

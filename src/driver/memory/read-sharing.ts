@@ -1,5 +1,6 @@
-// Sends a sample of this node's reads to the other replicas of their shards. Primaries then evict
-// by all reads, wherever they were served, and a promoted backup knows which items are hot.
+// Sends a sample of this node's reads to the other replicas of their shards. Primaries then base
+// eviction on all reads, wherever they were served, and a promoted backup knows which items are
+// hot.
 
 import { type Instant, longAgo } from "../../base/time.js";
 import type { NodeId, ShardId } from "../../model/ids.js";
@@ -32,7 +33,7 @@ export class ReadSharing {
     const byNode = new Map<NodeId, { shard: ShardId; hashes: readonly number[] }[]>();
     for (const [shard, hashes] of engine.reads.take()) {
       const record = recordOf(shard);
-      // Read replicas in other regions are left out: they hardly ever choose victims.
+      // Read replicas in other regions are skipped, since they rarely evict.
       for (const { node } of record === undefined ? [] : replicasOf(record)) {
         if (node === self) continue;
         const part = { shard, hashes };

@@ -83,7 +83,7 @@ export class RoomAccounts {
     this.#linksOf = new Map();
     for (const { record, store } of replicas) {
       const isPrimary = record !== undefined && sameMember(record.primary, this.#self);
-      // This node comes last, since evictions for the others free room here too.
+      // This node comes last, since evictions for the others free memory here too.
       const own = (isPrimary ? replicasOf(record).toReversed() : []).map((member) => {
         const known = links.get(member.node) ?? this.#links.get(member.node);
         const isSame = known !== undefined && sameMember(known.member, member);

@@ -1,6 +1,5 @@
-// Tells the primaries of this node's replicas how much of its memory each may use (PROTOCOL §C2).
-// It keeps their last usage reports and grants, and computes new grants with
-// cache/budget/room-plan.ts.
+// Grants this node's memory to the primaries of its replicas (PROTOCOL §C2). It keeps their last
+// usage reports and grants, and computes new grants with cache/budget/room-plan.ts.
 
 import { type Instant, longAgo } from "../../base/time.js";
 import { type PlannedReplica, planRoom, type RoomPlan } from "../../cache/budget/room-plan.js";
@@ -57,7 +56,7 @@ export class RoomGrants {
     const known = this.#claims.get(from);
     const order = known && (report.from - known.report.from || report.number - known.report.number);
     if (order !== undefined && order <= 0) return;
-    // Without a grant, its counters may be those of a new account.
+    // Without a grant, the report's counters may belong to a new account.
     const before = report.grant === 0 ? undefined : known;
     const sent = before?.sent;
     const { pendingNumber = 0, outstanding = [] } = before ?? {};
@@ -81,7 +80,7 @@ export class RoomGrants {
     this.isStale = false;
     const { capacity, bytesHere } = contents;
     const primaries = new Set(contents.replicas.map(({ primary }) => primary));
-    // A primary that is ahead of this node's shard map is answered once the map has caught up.
+    // A primary that is ahead of this node's shard map gets its grant once the map has caught up.
     const claims = [...this.#claims].filter(([node]) => primaries.has(node));
     const replicas = contents.replicas.map((replica) => {
       const claim = replica.primary && this.#claims.get(replica.primary);
@@ -166,7 +165,7 @@ function isDue(
   if (terms.isFull && reported.defersToPeer !== terms.defersToPeer) return true;
   const [room, roomReported] = [terms.limit - report.grown, reported.limit - report.grown];
   if (report.wanted > 0 && room >= report.wanted && roomReported < report.wanted) return true;
-  // Another primary may wait for these bytes, however few they are.
+  // Another primary may be waiting for this memory, so send even a small reduction.
   if (terms.isFull && room < roomReported && isAwaited) return true;
   const min = terms.capacity * reportThreshold;
   const pinnedRoom = Math.abs(terms.pinnedLimit - report.pinned);

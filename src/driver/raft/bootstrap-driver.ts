@@ -32,7 +32,7 @@ export type BootstrapDriverOptions = {
   readonly onFatal: (reason: string) => void;
 };
 
-/** Milliseconds between requests to each node, and for each response. */
+/** The poll interval per node, and the response timeout. */
 const pollMs: Duration = 100;
 const responseMsMax: Duration = 400;
 

@@ -25,7 +25,7 @@ export function encodeBackup(state: ControlState, { term, membership }: RaftStat
 }
 
 /**
- * The contents of a store with the same state as the backup.
+ * Converts a backup to log store contents.
  * @throws {CacheError} CORRUPT when the bytes are not a complete backup
  */
 export function storedInBackup(bytes: Uint8Array): StoredLog {

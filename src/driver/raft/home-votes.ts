@@ -1,6 +1,6 @@
-// Moves voters to suit a new home region before the change takes effect (PROTOCOL §13). The
-// placement request expires unless renewed, so after an interrupted change the voters return to
-// suit the current home region.
+// Places voters for a new home region before the change takes effect (PROTOCOL §13). The placement
+// request expires unless renewed, so after an interrupted change the placement reverts to the
+// current home region.
 
 import { message, struct, text } from "../../base/shape.js";
 import { after, type Duration, type Instant, longAgo } from "../../base/time.js";

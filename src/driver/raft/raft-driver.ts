@@ -47,7 +47,7 @@ export type RaftDriverOptions = {
   readonly onRole: (role: RoleState) => void;
   /** Schedules a call of `settle`. */
   readonly wake: () => void;
-  /** The disk has failed, so the node must stop. */
+  /** Called when the disk fails. The node must stop. */
   readonly onFatal: (reason: string) => void;
 };
 
@@ -62,8 +62,8 @@ export type CompactionPolicy = {
 };
 
 /**
- * The messages allowed to nodes that cannot read this log: only responses, which report existing
- * state. Others would lead to entries, or to a leader, that such a node cannot support.
+ * The messages that may be sent to nodes that cannot read this log: only responses, which report
+ * existing state. Others would lead to entries, or to a leader, that such a node cannot support.
  */
 const versionSafeKinds: ReadonlySet<MessageKind> = new Set([
   "voteReply",
@@ -76,7 +76,7 @@ const versionSafeKinds: ReadonlySet<MessageKind> = new Set([
 /** If a write takes longer than this many milliseconds, a leader stops sending to its group. */
 const diskTimeoutMs = 500;
 
-/** Rare enough to cost nothing, and often enough for a restart within a second. */
+/** Keeps the snapshot overhead negligible and restarts under a second. */
 const defaultCompaction: CompactionPolicy = {
   everyEntries: 10_000,
   everyBytes: 8 * 1024 * 1024,
@@ -116,8 +116,8 @@ export class RaftDriver {
   }
 
   /**
-   * The cluster version when the next entry is applied. Commands are encoded for it, even if this
-   * node has not applied everything before yet.
+   * The cluster version in effect for the next appended entry. Commands are encoded for it, even if
+   * this node has not applied all earlier entries.
    */
   get version(): ClusterVersion {
     return this.#log.needed;
@@ -178,7 +178,7 @@ export class RaftDriver {
     done(undefined);
   }
 
-  /** Carries out all effects of the core. The node calls it once a turn, never recursively. */
+  /** Carries out all effects of the core. The node calls it once per turn, never recursively. */
   settle(now: Instant): void {
     if (this.#stopped) return;
     const messages = this.#options.raft.takeMessages();
@@ -259,7 +259,7 @@ export class RaftDriver {
       this.#options.machine.restore(ready.snapshot.state, ready.snapshot.meta.lastIndex);
     }
     this.#options.raft.advance(ready);
-    // Others should learn of new commits before this node spends time on applying them.
+    // Peers should learn of new commits before this node spends time applying them.
     this.#send(this.#options.raft.takeMessages());
     this.#applyCommitted();
     for (const read of ready.readStates) this.#completeRead(read);
@@ -318,7 +318,7 @@ export class RaftDriver {
     }
   }
 
-  /** Whether a peer may get the message. It may not if it cannot read this node's log. */
+  /** Whether the message may be sent, given that the peer may be unable to read this node's log. */
   #mayReceive(message: RaftMessage): boolean {
     const { machine, transport } = this.#options;
     const { needed } = this.#log;

@@ -1,6 +1,6 @@
 // Submits a command to the Raft log from any node. If this node is the leader, it proposes the
-// command, otherwise it asks the leader, repeatedly until the deadline. Retries are safe, because
-// admin requests have an identity, and all others a compare-and-set.
+// command, otherwise it forwards it to the leader, retrying until the deadline. Retries are safe,
+// because admin requests have a request id, and all others use compare-and-set.
 
 import { Reader, Writer } from "../../base/binary.js";
 import { after, earlier, type Instant } from "../../base/time.js";
@@ -57,7 +57,7 @@ export type SubmitterOptions = {
   readonly leader: () => NodeId | undefined;
   /** The reason why this node, as the leader, refuses a command now. */
   readonly refusal: (command: Command) => CommandResult | undefined;
-  /** The nodes to ask in turn while no leader is known. */
+  /** The nodes to try round-robin while no leader is known. */
   readonly voters: () => readonly NodeId[];
 };
 
@@ -116,7 +116,7 @@ export class Submitter {
 
   /**
    * Sends a command to the leader once. Its proposer repeats it until it is applied. Does nothing
-   * while no leader is known, or `limits.offersMax` others are unanswered. Retrying faster than a
+   * while no leader is known, or `limits.offersMax` others are in flight. Retrying faster than a
    * busy leader responds would overwhelm it.
    */
   submitOnce(command: Command, basisIndex: number): void {

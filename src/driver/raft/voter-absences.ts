@@ -41,7 +41,7 @@ export class VoterAbsences {
     const away = others.map(({ id }) => id).filter(isAbsent);
     for (const id of this.#since.keys()) if (!away.includes(id)) this.#since.delete(id);
     for (const id of away) if (!this.#since.has(id)) this.#since.set(id, now);
-    // A drained node is not awaited.
+    // Replace a drained node without waiting for its return.
     // ⚑ drained-voter-is-not-awaited
     const isDrained = (id: NodeId): boolean => nodes.get(id)?.drained === true;
     // ⚑ short-absence-keeps-the-vote

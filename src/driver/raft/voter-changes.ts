@@ -80,8 +80,8 @@ export class VoterChanges {
   }
 
   /**
-   * Whether this node is a voter, or is being replaced as one. Until the last step of that is
-   * committed, a new leader may lack it and need this node's vote.
+   * Whether this node is a voter, or is being replaced as one. Until the replacement's last entry
+   * is committed, a new leader may lack that entry and need this node's vote.
    */
   get votes(): boolean {
     const { raft, self } = this.#options;
@@ -125,7 +125,8 @@ export class VoterChanges {
     }
     if (this.#replaceRemoved(state, now) || this.#replaceGone(state, now)) return true;
     const { peers } = raft.status();
-    // A removed node learns of its removal from the log and exits. Only then does it leave the log.
+    // A removed node learns of its removal from the log and exits. Only then is it dropped as a
+    // learner.
     const gone = learners.find(({ id }) => {
       const lastContactAt = peers.find((peer) => peer.id === id)?.lastContactAt ?? longAgo;
       return state.nodes.get(id)?.state === "GONE" && lastContactAt < after(now, -unresponsiveMs);
@@ -219,7 +220,7 @@ export class VoterChanges {
     return isSame && !node.joined;
   }
 
-  /** Records whether votes are assigned automatically, and waits until that is applied. */
+  /** Proposes the `autoVoters` setting, at most once per `unresponsiveMs`. */
   #setAutoVoters(autoVoters: boolean, now: Instant): void {
     if (now < this.#decidedUntil) return;
     this.#decidedUntil = after(now, unresponsiveMs);

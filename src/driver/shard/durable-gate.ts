@@ -23,7 +23,7 @@ export class DurableGate {
     this.#parts = { store, journal, state };
   }
 
-  /** Whether no request has a {@link blocker}, or needs the check for a full disk. */
+  /** Whether requests can skip {@link blocker} and the full-disk check. */
   isOpen(shard: Shard | undefined): boolean {
     const { isReady, isShortOfSpace } = this.#parts.journal;
     return shard?.recovery === undefined && isReady && !isShortOfSpace;

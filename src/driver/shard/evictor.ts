@@ -61,7 +61,7 @@ export class Evictor {
     if (isSet) this.#overdraftsEnd = after(now, overdraftMs);
   }
 
-  /** Ends overdrafts whose time is up. It does not run while replicas are read from the disk. */
+  /** Ends expired overdrafts. The timer restarts while replicas are being loaded from disk. */
   expireOverdrafts(now: Instant, areReplicasAwaited: boolean): void {
     if (this.#overdraftsEnd === undefined) return;
     if (areReplicasAwaited) this.#overdraftsEnd = after(now, overdraftMs);

@@ -12,7 +12,7 @@ type FormerPrimary = { readonly node: NodeId; readonly slots: SlotRange; readonl
 const entriesMax = 2 * limits.shardsMax;
 
 export class FormerPrimaries {
-  /** The oldest first. */
+  /** Oldest first. */
   readonly #entries: FormerPrimary[] = [];
 
   /** Records the primaries that lose slots in a map change. The entries expire at `until`. */

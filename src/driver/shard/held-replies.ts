@@ -18,7 +18,7 @@ export type WritePromise = {
 
 /** Receives the outcome of each of its replies once, identified by ticket. */
 export type Waiter = {
-  /** @param need the sequence that it has waited for */
+  /** @param need the sequence that the reply waited for */
   release(need: number, ticket: number): void;
   fail(error: CacheError, ticket: number): void;
 };

@@ -16,7 +16,7 @@ export type IncomingFramesParts = {
   readonly drivers: ReadonlyMap<ShardId, ShardDriver>;
   readonly frames: PairFrames;
   readonly allowances: Allowances;
-  /** Carries out a replica's effects: at once, or at the end of the turn. */
+  /** Performs a replica's effects immediately, or at the end of the turn. */
   readonly drain: (driver: ShardDriver) => void;
   readonly drainSoon: (driver: ShardDriver) => void;
   readonly onDropped: OnDropped;
@@ -43,7 +43,7 @@ export class IncomingFrames {
     if (answer !== undefined) frames.expandAck(from, answer, (ack) => this.#take(from, ack, now));
     if (number) this.#takeNumbered(from, number, messages, now);
     else for (const message of messages) this.#take(from, message, now);
-    // Callers wait for acknowledgements, so these do not wait for the end of the turn.
+    // Send acknowledgements before the end of the turn, since clients are waiting for them.
     frames.send();
   }
 

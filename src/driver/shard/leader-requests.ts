@@ -47,7 +47,7 @@ export class LeaderRequests {
     this.#releases.delete(shard);
     const wasReleasing = replica?.replica.releasing();
     // The successor does not wait for earlier leases, so this primary must not release the shard
-    // while it still waits itself (§6.4). The leader asks again.
+    // during its own takeover wait (§6.4). The leader retries.
     // ⚑ release-after-wait
     if (this.#options.isTakeoverWaitOver(shard, epoch)) replica?.beginRelease(operation, now);
     if (!wasReleasing && replica?.replica.releasing()) this.#options.onRelease(record);

@@ -1,12 +1,11 @@
-// Schedules a node's long scripts and commands (PROTOCOL §16). One that may write and one that only
-// reads run at a time, in the background; writes to the keys that they have read wait for them.
-// These locks only ensure progress: read-set.ts ensures atomicity, so tag invalidations and
-// eviction never have to wait. An operation that only reads never waits for a lock, so there is no
-// deadlock.
+// Schedules a node's long scripts and commands (PROTOCOL §16). At most one writing and one
+// read-only operation run at a time, in the background, and block writes to the keys that they have
+// read. These locks only ensure progress: read-set.ts ensures atomicity, so tag invalidations and
+// eviction never wait. Read-only operations never wait for a lock, so there is no deadlock.
 //
 //   queued → running → committing → committed
 //      │      │ ↑          │
-//      │      │ └──────────┘ something that it read has changed; it keeps its locks
+//      │      │ └──────────┘ read conflict: restarts and keeps its locks
 //      └──────┴→ rejected, at its deadline or when the primary changes
 
 import { emptyBytes } from "../../base/bytes.js";
@@ -67,13 +66,13 @@ type Waiting<Request = MutationRequest> = {
 
 /** An operation from its start until its commit has taken effect, or it has failed. */
 type Running = Waiting<StepRequest> & {
-  /** One for each attempt, the latest last. All their keys are locked. */
+  /** The read set of each attempt, oldest first. All their keys are locked. */
   readonly attempts: ReadSet[];
-  /** Undefined means that it is committing, and the shard is responsible for its response. */
+  /** Undefined while the operation commits, when the shard is responsible for the response. */
   run: { cancel(): void } | undefined;
-  /** Identifies the request that commits it. */
+  /** Identifies the request that commits the operation. */
   program: StepProgram | undefined;
-  /** Whether it blocks a write that another operation has blocked before. */
+  /** Whether this operation blocks a write that another operation has blocked before. */
   starvesWrite: boolean;
 };
 
@@ -161,7 +160,7 @@ export class LongSteps {
     this.#reject((one) => one.primary === primary, primaryChanged);
   }
 
-  /** Rejects a blocking command whose client has left, so that it pops nothing later. */
+  /** Rejects a blocking command whose client has disconnected, so that it pops nothing later. */
   cancel({ clientId, requestSeq }: Pick<RequestIdentity, "clientId" | "requestSeq">): void {
     this.#reject(
       ({ request }) =>
@@ -364,7 +363,9 @@ function deadlineOf({ deadline, longDeadline }: ShardCall): Instant {
   return longDeadline ?? deadline;
 }
 
-/** Reads for a long operation. That needs no lease, since the commit validates it under one. */
+/**
+ * Reads on behalf of a long operation. No lease is needed, since the commit validates under one.
+ */
 function inspect(
   { primary, request }: Waiting<StepRequest>,
   now: ShardTime,

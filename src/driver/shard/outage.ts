@@ -31,7 +31,7 @@ export function outageRecords({ namespaces }: ControlState, outage: Outage): Dis
 }
 
 /**
- * The loss record for unevictable items that those records made stale; undefined means none did.
+ * The loss record for unevictable items that those records made stale; undefined if there are none.
  */
 export function staleReport(
   { namespaces, clusterVersion }: ControlState,

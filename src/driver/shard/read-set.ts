@@ -18,13 +18,13 @@ import { pageNumberIn } from "../../model/page-key.js";
 import { slotOf } from "../../model/slot.js";
 import type { StepItem, StepItems, StepPages } from "../../model/step.js";
 
-/** `version` 0 = the key was absent. */
+/** A `version` of 0 means that the key was absent. */
 type Read = { readonly key: Uint8Array; readonly version: number; readonly expiresAt: number };
 
 /** An outcome, arranged so that its commit visits each key once. */
 export type Commit = {
   readonly outcome: LongOutcome;
-  /** Each with the read of its key; undefined means that it is a blind write. */
+  /** Each write with the read of its key, which is undefined for a blind write. */
   readonly writes: readonly { readonly write: LongWrite; readonly read: Read | undefined }[];
   /** The reads of keys that are not written. */
   readonly reads: readonly Read[];
@@ -105,7 +105,7 @@ export class ReadSet {
   }
 
   /**
-   * Repeats the operation's writes as an ordinary step, and returns its result.
+   * Replays the operation's writes as an ordinary step, and returns its result.
    * @throws {CacheError} on a conflict, or with the operation's own error
    */
   commit({ outcome, writes, reads, pageOwners }: Commit, items: StepItems): Uint8Array {
@@ -115,7 +115,7 @@ export class ReadSet {
     if (outcome.awaits !== undefined) items.wait(outcome.awaits);
     if (outcome.allowsOverLimit) items.allowOverLimit();
     if (outcome.awaitsReplicas) items.awaitReplicas();
-    // Before any write, which may replace the item that has the pages.
+    // Look up the pages first, since a write may replace the item that owns them.
     const stored = new Map<LongWrite, StepPages | undefined>();
     for (const [write, owner] of pageOwners) {
       if (hasLapsed(write, this.#reads.get(byteText(write.key)), items)) continue;
@@ -169,7 +169,7 @@ function modifies({ isDeleted, tags }: LongWrite): boolean {
   return !isDeleted && tags === undefined;
 }
 
-/** Whether a write only changes an item that has expired since, together with that change. */
+/** Whether the write modifies an item that has since expired, so that it can be skipped. */
 function hasLapsed(write: LongWrite, read: Read | undefined, items: StepItems): boolean {
   if (read === undefined || write.expiresAt !== undefined) return false;
   return modifies(write) && hasExpired(read, items);

@@ -11,8 +11,8 @@ const ticksPerStep = 2;
 /** The maximum number of replicas checked in one step. */
 const replicasPerStep = 5;
 /**
- * The time limit of a step. An item count would not do, because the first thousand items that a
- * process frees take twenty times as long as later ones.
+ * The time limit of a step. An item count would be unreliable, because the first thousand items
+ * that a process frees take twenty times as long as later ones.
  */
 const stepMs: Duration = 1;
 /** Items scanned between clock reads, and the maximum per check. */
@@ -35,7 +35,7 @@ const maintenanceMs: Duration = 1;
 export type ReclaimerOptions = {
   /** The shards with a replica here. */
   readonly shards: () => Iterable<ShardId>;
-  /** Frees dead items of one replica and checks about `max`. Returns how many it freed. */
+  /** Scans about `max` items of one replica and frees the dead ones. Returns the number freed. */
   readonly reclaim: (shard: ShardId, max: number) => number;
   /** Runs one maintenance step of the engine. Returns false when there is nothing to do. */
   readonly maintain: () => boolean;

@@ -1,5 +1,5 @@
-// Passes on what the replicas of this process report: in-sync set changes and lost writes go to the
-// Raft log, and replication events go to the logger and the metrics.
+// Dispatches the reports of local replicas: in-sync set changes and lost writes go to the Raft log,
+// and replication events go to the logger and the metrics.
 
 import type { Instant } from "../../base/time.js";
 import type { Command } from "../../control/commands/command.js";
@@ -88,7 +88,7 @@ export class ReplicaReports {
     this.events.record(shard, { level: "warn", message, counts: { items } }, clock.now());
   }
 
-  /** Whether a loss record still needs this process's count. None does after a handover. */
+  /** Whether a loss record still needs this process's count. Always false after a handover. */
   #isReportDue(shard: ShardId, fromEpoch: Epoch): boolean {
     return this.losses.some(
       (loss) =>

@@ -42,7 +42,7 @@ export class ReplicaRequirements {
     return replica.inSyncSets().every((set) => new Set(set.map(regionOf)).size > 1);
   }
 
-  /** The in-sync replicas that an in-sync write needs. */
+  /** The number of in-sync replicas that an in-sync write needs. */
   replicasFor({ kind, namespace }: MutationRequest): number {
     const wanted = this.#options.store.resolve(namespace)?.config.minInSync ?? 1;
     // Until the write is flushed to the origin, it exists only in the cache.

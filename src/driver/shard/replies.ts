@@ -151,7 +151,7 @@ function remaining(expiresAt: ShardTime, now: ShardTime): number | undefined {
   return expiresAt === 0 ? undefined : Math.max(1, Math.ceil(expiresAt - now));
 }
 
-/** Whether a step takes effect with a result that its record cannot hold. */
+/** Whether a step's result is too large for its log record. */
 export function hasLargeResult(evaluation: Evaluation): boolean {
   const result = evaluation.kind === "apply" ? evaluation.step?.result : undefined;
   return result !== undefined && result.length > limits.stepResultBytesMax;

@@ -60,7 +60,7 @@ export class RoomWaits {
     }
   }
 
-  /** Fails the writes whose deadline has passed or whose caller has left. */
+  /** Fails the writes whose deadline has passed or whose caller has disconnected. */
   expire(now: Instant): void {
     if (this.length === 0) return;
     const isOver = ({ call }: Waiting): boolean =>

@@ -209,8 +209,8 @@ export class ShardDriver {
   }
 
   /**
-   * Whether the shard is idle: no request waits, no replica lacks anything, and the last change was
-   * followed by a tick.
+   * Whether the shard is idle: no request is waiting, all replicas are caught up, and the last
+   * change was followed by a tick.
    */
   get isIdle(): boolean {
     const { replica, store } = this;
@@ -325,7 +325,7 @@ export class ShardDriver {
     this.#append([{ kind: "link-positions", positions }], now);
   }
 
-  /** Cancels a blocked step whose caller has left. */
+  /** Cancels a blocked step whose caller has disconnected. */
   endWait(identity: Pick<RequestIdentity, "clientId" | "requestSeq">): void {
     this.#waits.end(identity);
     this.#options.longSteps.cancel(identity);
@@ -338,7 +338,7 @@ export class ShardDriver {
   }
 
   /**
-   * Reads from this replica, primary or backup. undefined when it is incomplete or lacks the
+   * Reads from this replica, primary or backup. Returns undefined if it is incomplete or lacks the
    * namespace.
    * @param atLeast a lower bound for the shard's present time
    */
@@ -395,7 +395,7 @@ export class ShardDriver {
   surelyLost(request: GetRequest): boolean {
     const isLost =
       this.hasLost(request) || Math.max(0, ...(request.seen ?? [])) > this.replica.last();
-    // Only a primary that may serve knows: a deposed one may lack records that exist elsewhere ⚑.
+    // Only a serving primary can be certain: a deposed one may lack records that exist elsewhere ⚑.
     // ⚑ lost-needs-lease
     return isLost && this.mayServe();
   }
@@ -404,7 +404,7 @@ export class ShardDriver {
   position(now: Instant): PrimaryPosition | undefined {
     const { replica } = this;
     const position = { epoch: replica.epoch(), last: replica.last(), time: replica.shardTime(now) };
-    // The lease is checked after the position: only a valid lease makes it the shard's last ⚑.
+    // Check the lease after reading the position: only a valid lease proves it is the latest ⚑.
     // ⚑ position-needs-lease
     return this.mayServe() ? position : undefined;
   }

@@ -95,7 +95,7 @@ type LoadOutcome = "hit" | "stale" | "negative" | "miss";
 /** The maximum age of a turn's cached clock reading. */
 const tickMs = 25;
 
-/** Milliseconds of a caller's time reserved for the response that the load is still running. */
+/** The part of a caller's timeout reserved for sending the LOADING response. */
 const responseMs = 50;
 
 /** The number of consecutive leases that must end without a value to indicate a problem. */
@@ -236,8 +236,8 @@ export class ShardLoads {
   }
 
   /**
-   * Looks the key up. Gives the caller the lease if it wants one and it is free.
-   * @param mayWait whether the caller may wait for the lease's holder, or else loads as well
+   * Looks up the key, and grants the lease if it is requested and free.
+   * @param mayWait whether the caller may wait for the lease holder instead of loading too
    */
   #decide(request: LoadRequest, now: Instant, mayWait = true): Decision {
     const { store, replica, append, read } = this.#options;
@@ -325,7 +325,9 @@ export class ShardLoads {
     };
   }
 
-  /** The caller will never receive its lease, so others would wait for a load that never runs. */
+  /**
+   * Revokes an undeliverable lease, so that other callers do not wait for a load that never runs.
+   */
   #revoke(granted: GrantedLease, now: Instant): void {
     granted.origin?.end(this.#nameOf(granted.request, granted.lease), "unused", now);
     this.#undelivered.push(granted);
@@ -486,7 +488,7 @@ function loadsWithoutLease({ status, lease }: GetReply): boolean {
   return lease === undefined && status === "MISS";
 }
 
-/** Whether the reply is valid for all callers that ask for the key. */
+/** Whether the reply is valid for all callers that request the key. */
 function isFresh({ status, lease }: GetReply): boolean {
   return lease === undefined && (status === "HIT" || status === "NEGATIVE");
 }

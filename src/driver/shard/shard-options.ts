@@ -47,7 +47,7 @@ export type ShardOptions<Driver> = {
   readonly trustsOutages: boolean;
   readonly send: Send;
   readonly rounds?: RoundCounter;
-  /** Limits the catch-up traffic of all replicas that this process feeds. */
+  /** Limits the catch-up traffic of all replicas that this process replicates to. */
   readonly pacer: CatchUpPacer;
   /** The liveness of the nodes that this process replicates to. */
   readonly contacts: Contacts;

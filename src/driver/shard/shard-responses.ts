@@ -1,4 +1,4 @@
-// Sends one shard's responses. A response is sent once the data that it reveals is sufficiently
+// Sends one shard's responses. A response is sent once the data that it depends on is sufficiently
 // replicated, and only while the lease is valid.
 
 import type { Instant } from "../../base/time.js";
@@ -47,8 +47,8 @@ export class ShardResponses {
   }
 
   /**
-   * Responds to a read once the data it reveals is acknowledged. Returns false if this replica may
-   * not serve.
+   * Responds to a read once the data it depends on is acknowledged. Returns false if this replica
+   * may not serve.
    */
   read(call: ShardCall, reply: DataReply, need: number): boolean {
     const { replica, mayServe } = this.#options;
@@ -57,7 +57,7 @@ export class ShardResponses {
       this.write(call, () => reply, need, undefined);
       return true;
     }
-    // The lease must be checked after the read, before the response leaves.
+    // The lease must be checked after the read, before the response is sent.
     if (!mayServe()) return false;
     call.respond({ ok: true, reply });
     return true;

@@ -59,7 +59,7 @@ import { WriteThrottles } from "./write-throttles.js";
 
 export type ShardTableOptions = ReplicaReportsOptions & {
   readonly engine: CacheEngine;
-  /** The node's memory for items. Its replication logs may use a fraction of this size on top. */
+  /** The node's memory for items. Its replication logs may use an additional fraction of it. */
   readonly memoryBytes: number;
   readonly trustsOutages: boolean;
   readonly hotKeys: HotKeys;
@@ -124,7 +124,7 @@ export class ShardTable {
   readonly #reading = new Set<ShardId>();
   /** The namespaces as they were before the config changes that are not yet logged. */
   #configsSince: ControlState["namespaces"] | undefined;
-  /** Whether nothing has happened to any replica since the last tick. */
+  /** Whether all replicas have been idle since the last tick. */
   isIdle = false;
   /**
    * The times of the last tick and the last full tick, and the number of consecutive idle ticks.
@@ -191,7 +191,7 @@ export class ShardTable {
 
   /** Applies the changes of the control state. */
   reconfigure(next: ControlState, before: ControlState, now: Instant): void {
-    // The replica on disk must stay the newest state, so nobody may count on more than it has ⚑.
+    // The checkpoint must remain the newest state, so sealed replicas must not change ⚑.
     // ⚑ sealed-changes-no-more
     if (this.isSealed) return;
     this.#state = next;
@@ -261,8 +261,8 @@ export class ShardTable {
   }
 
   /**
-   * Logs changed configs as primary. Where only settings changed, it does so in a later turn: until
-   * then the old ones apply, as on other nodes, and the operator's response need not wait for it.
+   * Logs changed configs on local primaries. Changes to existing namespaces are deferred to a later
+   * turn, so that the admin response is not delayed. The old settings apply until then.
    */
   #recordNamespaces(before: ControlState["namespaces"]): void {
     const since = this.#configsSince ?? before;
@@ -289,7 +289,7 @@ export class ShardTable {
       driver.logConfigs(this.#state, now, { before, update });
     }
     this.memory.accounts.reportAll();
-    // The leader announced that the version is in effect, so it needs no report.
+    // A change of only the effective version came from the leader, so it needs no report.
     const isNew = ({ name, version }: NamespaceRecord) => before.get(name)?.version !== version;
     if (update.removed.length > 0 || update.changed.some(isNew)) this.#options.onUpdate();
   }
@@ -528,7 +528,9 @@ export class ShardTable {
     }
   }
 
-  /** Joins or drops the replicas of merged shards, before any of them uses the new map (ADR 35). */
+  /**
+   * Merges or drops the replicas of merged shards, before any of them uses the new map (ADR 35).
+   */
   #mergeAll(state: ControlState, now: Instant): void {
     for (const [shard, epoch] of this.#awaited) {
       if (!isReplaced(epoch, state.shards[shard])) continue;

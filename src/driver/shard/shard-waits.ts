@@ -145,7 +145,7 @@ export class ShardWaits {
     }
   }
 
-  /** Ends the wait of a caller that has left. */
+  /** Ends the wait of a caller that has disconnected. */
   end(identity: StepIdentity): void {
     for (const one of this.#all) {
       if (!hasIdentity(one, identity)) continue;

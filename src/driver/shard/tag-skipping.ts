@@ -1,5 +1,6 @@
-// Skips the tags of an invalidation that a primary's shard cannot hold (PROTOCOL §C3). The
-// invalidations themselves advance the scan for its filter, so other workloads pay nothing.
+// Skips the tags of an invalidation that no item in a primary's shard can have (PROTOCOL §C3). The
+// invalidations themselves advance the scan that builds the tag filter, so other workloads pay
+// nothing.
 
 import type { Instant } from "../../base/time.js";
 import type { NamespaceId, Sequence, Slot } from "../../model/ids.js";

@@ -1,7 +1,7 @@
 // Slows asynchronous writers down to the rate of a slow backup (PROTOCOL §5). Deletes and in-sync
-// writes wait for all earlier records of their shard, so unlimited lag would make them time out.
-// A held write has changed nothing yet, and is evaluated again when its turn comes. None is
-// rejected: if writers do not slow down, their writes go ahead and the backup is left behind.
+// writes wait for all earlier records of their shard, so unlimited lag would make them time out. A
+// held write has changed nothing yet, and is evaluated again when it resumes. None is rejected: if
+// writers do not slow down, their writes proceed and the backup is dropped.
 
 import { DelayWindow } from "../../base/delay-window.js";
 import { hash32 } from "../../base/hash.js";
@@ -145,7 +145,7 @@ export class WriteThrottles {
     const isResumed = call === this.#resumed;
     const bytes = bytesOf(request);
     const hash = hash32(request.key);
-    // No write overtakes an earlier one of its key.
+    // Preserve the order of writes to the same key.
     const behind = throttle.lanes.find(({ keys }) => keys.has(hash));
     if (insync && (isResumed || behind === undefined)) return false;
     const lane = behind ?? throttle.lanes[bytes < largeBytes ? 0 : 1];
