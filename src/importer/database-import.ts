@@ -28,7 +28,7 @@ export type DatabaseImportParts = {
   /** Looks for new databases, and returns why one of them cannot be migrated. */
   readonly checkDatabases: () => Promise<string | undefined>;
   readonly term: number;
-  /** Ends the term. */
+  /** Aborted when the term ends. */
   readonly signal: AbortSignal;
 };
 

@@ -71,7 +71,7 @@ export class RedisServer {
 
   /**
    * Runs commands on the keys of one slot. Returns a reply for each, as bytes. If the server
-   * refuses a transaction, each reply says why.
+   * refuses a transaction, each reply is that error.
    * @throws {Unreachable}
    */
   async run(
@@ -86,7 +86,7 @@ export class RedisServer {
       const replies: readonly Uint8Array[] =
         (await sendAll(connection, commands, { isAtomic, isAsking })) ?? [];
       const errors = replies.flatMap((reply) => errorIn(reply) ?? []);
-      // After a failover, the same name leads to the new primary.
+      // Reconnect: after a failover, the same host name resolves to the new primary.
       if (errors.some((error) => error.startsWith("READONLY")))
         connection.close("the server is a read-only replica");
       const [, kind, to] =

@@ -14,7 +14,9 @@ export type RelayParts = {
   readonly old: RedisServer;
   /** Called with keys that may have been changed; undefined means all. */
   readonly onWritten: (key: Uint8Array | undefined) => void;
-  /** Called instead for Redis commands, before they run. Its result is called afterwards. */
+  /**
+   * Replaces `onWritten` for Redis commands. Called before they run; returns a completion callback.
+   */
   readonly beginWrite: (write: Commands) => (mayHaveChanged: boolean) => void;
   /** Resolves once all earlier changes of the source server were received. */
   readonly caughtUp: () => Promise<void>;
@@ -32,7 +34,7 @@ type Commands = Extract<RelayRequest, { kind: "commands" }>;
 
 /** A request is not started within this time of its deadline. */
 const responseMs = 200;
-/** Idle connections for transactions that watch keys. */
+/** The maximum number of pooled connections for transactions that watch keys. */
 const idleConnectionsMax = 16;
 /** Nodes accept SCAN cursors below 2^52. Values from this one up are aliases for larger cursors. */
 const firstAlias = 2 ** 51;

@@ -30,7 +30,7 @@ export type RelayedItemsParts = {
 /** A running load, or a completed load that found nothing. */
 type Load = { readonly stamp: number; readonly isAbsent: boolean };
 
-/** The node fills it in. */
+/** A placeholder that the node fills in. */
 const fence = { shard: 0 as ShardId, epoch: 0 as Epoch, mapVersion: 0 as MapVersion, sequence: 0 };
 const written = { fence, achieved: 1 };
 const noValue: data.GetReply = {
@@ -49,11 +49,11 @@ const stampsMax = 2 ** 31;
 
 export class RelayedItems {
   readonly #parts: RelayedItemsParts;
-  /** The last change by key hash. Collisions can only reject too many loads. */
+  /** The last change by key hash. Collisions only cause spurious rejections of loads. */
   readonly #changedAt = new Uint32Array(2 ** 16);
   readonly #loads = new LRUCache<string, Load>({ max: limits.loadWaitersPerNodeMax });
   readonly #outcomes = new LRUCache<string, Promise<data.DataReply>>({ max: 100_000 });
-  /** Stamps of another importer are most likely out of range. */
+  /** Random, so that another importer's stamps are most likely out of range. */
   #firstStamp = randomInt(1, stampsMax / 2);
   #stamp = this.#firstStamp;
 

@@ -1,5 +1,5 @@
 // One-time import from a Redis server or an RDB file. The cluster can stay in use: readers never
-// see a partial collection, and existing keys are either kept or replaced whole.
+// see a partial collection, and existing keys are either kept or replaced atomically.
 
 import { setTimeout as delay } from "node:timers/promises";
 import { CacheError } from "../model/cache-error.js";
@@ -30,7 +30,7 @@ export type DatabaseReport = {
   /** The number of keys that the namespace already had. */
   kept: number;
   expired: number;
-  /** Keys that cannot be copied, and some of them with the reason. */
+  /** The number of keys that cannot be copied, and examples with the reason. */
   skipped: number;
   readonly skippedKeys: string[];
   /** Items evicted from the namespace in the meantime. */
@@ -121,7 +121,7 @@ function* liveKeysIn(file: RdbFile, wanted: number): Iterable<readonly Uint8Arra
   yield page;
 }
 
-/** Reads the first parts of a key. If these are all, it can be written again after a failure. */
+/** Buffers the first parts of a key. A fully buffered key can be rewritten after a failure. */
 function headOf(unread: Iterable<Part>) {
   const first: Part[] = [];
   let [bytes, isWhole, isUsed] = [0, true, false];
@@ -155,7 +155,7 @@ function headOf(unread: Iterable<Part>) {
 type KeyPages = AsyncIterable<readonly Uint8Array[]> | Iterable<readonly Uint8Array[]>;
 type Target = {
   readonly server: RedisServer;
-  /** Whether keys without a TTL had opted out of the default TTL that a write gives them. */
+  /** Whether keys without a TTL need PERSIST to override the namespace's default TTL. */
   readonly persists: boolean;
   readonly report: DatabaseReport;
 };

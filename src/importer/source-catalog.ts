@@ -1,4 +1,4 @@
-// Lists the databases of a source server, even if an ACL or a managed service withholds INFO.
+// Lists the databases of a source server, even if an ACL or a managed service blocks INFO.
 
 import { CacheError } from "../model/cache-error.js";
 import { errorIn, parseReply } from "../resp/reply-parser.js";
@@ -9,7 +9,9 @@ import { type SourceAddress, sourceDial } from "./source-address.js";
 const defaultCount = 16;
 const probedMax = 10_000;
 
-/** Its methods must not overlap. They throw ORIGIN_FAILED when the server cannot be used. */
+/**
+ * Methods must not be called concurrently. They throw ORIGIN_FAILED when the server cannot be used.
+ */
 export class SourceCatalog {
   readonly #sourceAddress: SourceAddress;
   /** Not shared, because probing changes the selected database. */

@@ -22,14 +22,14 @@ export type Target = {
 export type VerificationParts = Sides & {
   readonly copier: Copier;
   readonly target: Target;
-  /** Throws once the operator no longer waits for the result. */
+  /** Throws if the operator has cancelled the request. */
   readonly throwIfCancelled: () => void;
 };
 
 export const forceHint = "; use --force to continue anyway";
 
 const passesMax = 5;
-/** Missing keys are copied again, so only a loss that recurs fails the last attempt. */
+/** Missing keys are copied again, so verification fails only if the loss recurs. */
 const attemptsMax = 2;
 /** Milliseconds by which a copy may expire before its original. */
 const earlyMsMax = 2000;

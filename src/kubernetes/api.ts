@@ -116,8 +116,8 @@ export class KubernetesApi {
     return {
       name,
       files: recoded(secret.data ?? {}, { from: "base64", to: "utf8" }),
-      // The object is written back with its resourceVersion, so a second controller overwrites
-      // nothing.
+      // The object is written back with its resourceVersion, so a concurrent update is not
+      // overwritten.
       replace: async (files) => {
         await this.#call("PUT", path, {
           ...secret,

@@ -14,7 +14,7 @@ export type CertificateSecretsOptions = {
   readonly api: Pick<KubernetesApi, "secret">;
   readonly name: string;
   readonly namespace: string;
-  /** The cluster's DNS domain, as `cluster.local`. */
+  /** The cluster's DNS domain, such as `cluster.local`. */
   readonly domain: string;
   readonly makeAuthority: () => Promise<KeyPair>;
   readonly issue: (authority: KeyPair, subject: Subject) => Promise<KeyPair>;
@@ -129,7 +129,7 @@ export class CertificateSecrets {
   }
 }
 
-/** None if the text is missing or damaged. */
+/** Returns an empty list if the text is missing or malformed. */
 function certificatesIn(text = ""): readonly X509Certificate[] {
   try {
     const blocks = text.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? [];

@@ -35,7 +35,7 @@ export class RollingUpdate {
     const outdated = pods
       .filter((pod) => pod !== undefined)
       .filter(({ revision, state }) => revision !== set.pendingRevision && state !== "terminating");
-    // A stopped node contributes nothing, and the update may be what repairs it.
+    // Replacing a stopped node cannot reduce availability, and the update may fix it.
     const stopped = outdated.find(({ state }) => state === "stopped");
     if (stopped !== undefined) return this.#replace(stopped);
     const next = outdated.find(({ state }) => state === "unready") ?? outdated.at(-1);
@@ -43,7 +43,7 @@ export class RollingUpdate {
     const missing = names.filter((pod, at) => pod !== next.name && pods[at]?.state !== "ready");
     if (missing.length > 0) throw new Error(`waiting for ${missing.join(", ")} to become ready`);
     if (set.podCount > set.replicas) throw new Error("waiting for the scale-down to finish");
-    // Kubernetes takes most of a minute to notice a dead host, and knows nothing of replicas.
+    // Kubernetes takes most of a minute to notice a dead host, and is unaware of shard replication.
     if (next.state === "ready") requireHealthy(await health());
     await this.#replace(next);
   }

@@ -16,7 +16,7 @@ export type DatabasePositions = {
   close(): Promise<unknown>;
 };
 
-/** A promoted replica has every change that still exists. */
+/** The position reported for a promoted replica, which has all surviving changes. */
 const maxPosition: LogPosition = 1n << 64n;
 const queryMs = 5000;
 const flushIntervalMs = 200;

@@ -33,7 +33,7 @@ export type LinkWorkerOptions = WorkerOptions &
     readonly targets?: Readonly<Record<string, LinkTargetOptions>> | undefined;
     /** The URL of the primary PostgreSQL server. Required with `replicas`. */
     readonly database?: string | undefined;
-    /** This region's name in the targets. Default: the beginning of its cluster id. */
+    /** This region's name in the targets. Default: a prefix of its cluster id. */
     readonly name?: string | undefined;
     /** A file that preserves a backlog which the cluster's link logs no longer hold. */
     readonly state?: string | undefined;

@@ -115,7 +115,7 @@ export class LinkWorker implements AsyncDisposable {
     return this.close();
   }
 
-  /** Also proves that the file is writable. */
+  /** Loads the state file and verifies that it is writable. */
   async #restore(): Promise<WorkerState> {
     const state = this.#stateFile?.read() ?? { clusterId: this.#cache.map.clusterId, links: {} };
     await this.#stateFile
@@ -127,7 +127,7 @@ export class LinkWorker implements AsyncDisposable {
     return state;
   }
 
-  /** Once for each cluster, so that it does not undo an operator's removal. */
+  /** Registers the links once per cluster, so that an operator's removal is not undone. */
   async #register(names: readonly string[]): Promise<void> {
     const { clusterId } = this.#cache.map;
     if (clusterId === this.#registeredIn) return;

@@ -20,7 +20,7 @@ import { type FeedSource, InvalidationFeed } from "../sdk/near/invalidation-feed
 /** `sparing`: the names were sent as a gap, to a namespace that may have unevictable items. */
 export type Delivery = "complete" | "sparing";
 
-/** Each operation calls `done` once, later, and has its own deadline. */
+/** Each operation calls `done` once, asynchronously, and has its own deadline. */
 export type LinkPorts = {
   readonly source: FeedSource;
   /** Invalidates in the target with `local`, and waits at least for its in-sync replicas. */
@@ -35,7 +35,7 @@ export type LinkPorts = {
   readonly onGap: (namespaces: readonly string[]) => void;
 };
 
-/** What a link needs to resume in the same source cluster, even if that has trimmed its logs. */
+/** The state needed to resume a link, even if its source cluster has trimmed its logs. */
 export type SavedLink = {
   readonly read: SavedPositions;
   /** Invalidations that were read but not yet confirmed by the target. */
@@ -77,7 +77,9 @@ export class Link {
   readonly name: string;
   readonly #ports: LinkPorts;
   readonly #lane: Lane;
-  /** Retries what the target has rejected, so that it does not hold up other namespaces. */
+  /**
+   * Retries the batches that the target has rejected, so that they do not block other namespaces.
+   */
   readonly #rejected: Lane;
   readonly #feed: InvalidationFeed;
   readonly #delivered: ShardPositions;

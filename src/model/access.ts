@@ -5,8 +5,7 @@ import type { NodeId } from "./ids.js";
 import { type Grant, type Role, sameGrant } from "./user.js";
 
 /**
- * An access that a caller requests. With a namespace it concerns only that one, otherwise the
- * cluster with all its namespaces.
+ * An action that a caller requests, on one namespace or on the cluster and all its namespaces.
  *
  * - `see`: topology, status and metrics; for a namespace, its settings and statistics
  * - `read`, `write`: items. Loads and invalidations are writes
@@ -28,7 +27,7 @@ export type Permission = { readonly scope: Scope; readonly action: Action | "non
 /** A caller whose credentials were checked. */
 export type Principal =
   | { readonly kind: "user"; readonly name: string; readonly grants: readonly Grant[] }
-  /** A node of the cluster, by its certificate. */
+  /** A node of the cluster, identified by its certificate. */
   | { readonly kind: "node"; readonly name: NodeId };
 
 /** The roles that allow an action. */
@@ -79,7 +78,9 @@ function denialOfUser(
 /** The namespaces on which a caller may perform an action. */
 export type NamespaceView = { has(namespace: string): boolean };
 
-/** Undefined means all namespaces. The cost of a lookup does not depend on how many there are. */
+/**
+ * Returns undefined if all namespaces are allowed. Lookups do not depend on the namespace count.
+ */
 export function viewOf(who: Principal, action: Action): NamespaceView | undefined {
   if (isUnlimited(who, action)) return undefined;
   return { has: (namespace) => denial(who, action, namespace) === undefined };

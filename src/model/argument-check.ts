@@ -19,7 +19,9 @@ export function namespaceProblem(name: string): Problem | undefined {
   return message === undefined ? undefined : invalid(message);
 }
 
-/** KEY_TOO_LARGE when a key is empty or too long, INVALID_ARGUMENT when it is a page's. */
+/**
+ * KEY_TOO_LARGE when a key is empty or too long, INVALID_ARGUMENT when it is a reserved page key.
+ */
 export function keyProblem(key: Uint8Array): Problem | undefined {
   const { length } = key;
   if (isPageKey(key))
@@ -38,7 +40,7 @@ export function valueProblem(value: Uint8Array): Problem | undefined {
 }
 
 /**
- * Text with half a surrogate pair cannot be encoded. All such texts would become the same bytes.
+ * Rejects unpaired surrogates, which would make different strings encode to the same bytes.
  * @param name the argument's name in the error message
  */
 export function textProblem(name: string, text: string): Problem | undefined {

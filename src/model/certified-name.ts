@@ -18,7 +18,7 @@ export type CertifiedNode = {
 
 export type CertifiedName =
   | CertifiedNode
-  /** `issuedAt`: in seconds since 1970. */
+  /** `issuedAt`: Unix time in seconds. */
   | { readonly kind: "user"; readonly name: string; readonly issuedAt: number };
 
 export function certifiedUri(kind: CertifiedName["kind"], name: string): string {
@@ -47,13 +47,13 @@ const uriPattern = /^URI:holdfast:\/\/(node|user)\/([^/]*)$/;
 /**
  * Parses a certificate's subject from OpenSSL's text form of its alternative names; undefined if it
  * has none for this cluster. The signature must already be verified.
- * @param validFrom in seconds since 1970. Other authorities do not record the issue time
+ * @param validFrom Unix time in seconds, used if a third-party CA did not record the issue time
  */
 export function certifiedNameOf(
   alternatives: string,
   validFrom: number,
 ): CertifiedName | undefined {
-  // Quotes appear only where a name contains separators, which could pretend to be another name.
+  // Quotes appear only where a name contains separators, which could spoof another name.
   if (alternatives.includes('"')) return undefined;
   const named = alternatives.split(", ").flatMap((one) => {
     const [, kind, name] = uriPattern.exec(one) ?? [];

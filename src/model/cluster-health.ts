@@ -17,7 +17,7 @@ export type HealthFacts = {
   readonly shards: {
     readonly total: number;
     readonly serving: number;
-    /** Shards with fewer replicas than are wanted and the nodes could hold. */
+    /** Shards below the replication factor, as capped by the number of nodes. */
     readonly underReplicated: number;
     /** The ids of unavailable and of under-replicated shards; empty if unknown. */
     readonly unserved: readonly number[];
@@ -53,15 +53,13 @@ type Recovering = JournalProblems & {
 };
 
 export type ClusterHealth = {
-  /**
-   * Whether all shards serve with their replicas, and losing another node would cause no outage.
-   */
+  /** Whether all shards are serving and fully replicated, and can tolerate another node failure. */
   readonly isHealthy: boolean;
   /** Whether nothing needs an operator's attention. */
   readonly isFlawless: boolean;
-  /** How many shards serve, and all problems. Without a full stop. */
+  /** The number of serving shards and all problems, without a trailing period. */
   readonly summary: string;
-  /** The problems alone, each without a full stop. */
+  /** The individual problems, each without a trailing period. */
   readonly problems: readonly string[];
 };
 

@@ -174,7 +174,7 @@ export function parseClusterSettings(
       problems.push(`unknown setting "${name}"; valid settings: ${clusterSettingNames.join(", ")}`);
       continue;
     }
-    // Region names are those that the nodes report.
+    // Region names are case-sensitive, since they must match those that nodes report.
     const isRegion = name === "home" || name.endsWith("_region");
     const value = isRegion ? text.trim() : text.trim().toLowerCase();
     const parsed = parsers[name](value);
@@ -188,7 +188,7 @@ function isSettingName(name: string): name is SettingName {
   return Object.hasOwn(parsers, name);
 }
 
-/** −1 for anything else. */
+/** Returns −1 if the text is not a number of up to four digits. */
 function wholeNumber(text: string): number {
   return /^\d{1,4}$/.test(text) ? Number(text) : -1;
 }

@@ -1,8 +1,7 @@
 // The cluster version: which formats and rules the whole cluster uses. It is part of the control
 // state. A new cluster starts at the newest version. In an older one, the leader raises it once all
 // nodes support that. Until then, an older release may be started again on any node. It decodes
-// strictly and hashes its state, so nothing that it does not know may be written, sent or decided.
-// To add something:
+// strictly and hashes its state, so no format or rule unknown to it may be used. To add something:
 //
 // - a field or a kind described by base/shape.ts: `since(5, …)`, `kindSince(5, …)`;
 // - another outcome of `apply` for a known command: check `draft.clusterVersion`;
@@ -13,13 +12,15 @@ import { CacheError } from "./cache-error.js";
 /** Counts the cluster's upgrades. The first release uses version 1. */
 export type ClusterVersion = number;
 
-/** The cluster versions that a node supports, both included. */
+/** The inclusive range of cluster versions that a node supports. */
 export type SupportedVersions = {
   readonly oldest: ClusterVersion;
   readonly newest: ClusterVersion;
 };
 
-/** The first release began at 1, and its clusters are still upgraded directly. */
+/**
+ * The versions that this release supports. Clusters at version 1 can still be upgraded directly.
+ */
 export const spokenVersions: SupportedVersions = { oldest: 1, newest: 5 };
 
 /** From this version on, a cluster can start at a version, or rise to it from any earlier one. */
@@ -29,7 +30,7 @@ export function supportsVersion(supported: SupportedVersions, version: ClusterVe
   return supported.oldest <= version && version <= supported.newest;
 }
 
-/** The refusal of a request that needs a later cluster version. */
+/** The error for a request that needs a later cluster version. */
 export function needsVersion(
   what: string,
   versions: { readonly needed: ClusterVersion; readonly present: ClusterVersion },

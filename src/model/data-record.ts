@@ -89,9 +89,9 @@ const pagesOf = struct({
 export type PagesOf = ValueOf<typeof pagesOf>;
 
 /**
- * Fields that few items have. Records, replicas and stored items carry them by this description, so
- * a new one needs only its row at the end, and the code that sets and uses it (see
- * docs/internals/contributing.md). Declare it `omittable` to leave it out elsewhere.
+ * Fields that few items have. Records, replica transfers and stored items all use this schema, so
+ * add a field by appending a row (see docs/internals/contributing.md). Declare it `omittable` to
+ * leave it out elsewhere.
  */
 const itemFields = {
   /** Shard time at which it expires; 0 means never. */
@@ -115,7 +115,7 @@ export const tagsBit = 2;
 export const insyncBit = 16;
 export type RareFields = ValueOf<typeof rareFields>;
 
-/** The rare fields for which a stored item has no fixed place. */
+/** The rare fields that are not in a stored item's fixed header. */
 export const optionalFields = sparse(without(itemFields, ["expiresAt", "tags", "insync"]));
 
 /**
@@ -153,7 +153,7 @@ export const itemCopy = joined(
     version: stamp,
     stamp,
     writtenAt: recordTime,
-    /** How often it was recently requested, 0 to 15. Only a hint for the replica's eviction. */
+    /** The recent access frequency, 0 to 15. Only a hint for the replica's eviction. */
     frequency: bits8,
   }),
   rareFields,
@@ -221,7 +221,7 @@ export const dataRecord = union({
   ),
   /** A client's delete. It also invalidates the key, by raising its stamp. */
   delete: keyName,
-  /** Removes an item to make room. */
+  /** Removes an item to free memory. */
   evict: keyName,
   /** Changes an item's expiry, but never its stamp or version. */
   touch: struct({ namespace, key: itemKey, expiresAt: recordTime, dedupe: optional(dedupe) }),
@@ -286,8 +286,8 @@ export const dataRecord = union({
   group,
   /**
    * Writes an item that is not yet flushed to its origin, and marks it as dirty (PROTOCOL §14).
-   * Until a `clean` refers to this record's sequence, nothing but another such record replaces or
-   * removes it. Used since cluster version 2, like all further kinds.
+   * Until a `clean` refers to this record's sequence, only another dirty record replaces or removes
+   * it. Used since cluster version 2, like all further kinds.
    */
   dirty: struct({
     namespace,

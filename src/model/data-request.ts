@@ -74,7 +74,7 @@ const itemNumberRows = Object.entries(itemNumbers) as readonly [ItemNumber, numb
 export const noItemNumbers: ItemNumbers = { ttlJitterPct: undefined, graceMs: undefined };
 
 /**
- * The numbers that a caller gave; undefined means the namespace's default.
+ * Validates a caller's optional integer fields; undefined means the namespace's default.
  * @param nameOf the name of a field in errors
  * @throws {CacheError} INVALID_ARGUMENT when one is out of range
  */
@@ -114,7 +114,8 @@ const loaded = union({
   "not-found": struct({}),
   failed: struct({
     /**
-     * The caller left or never queried the origin, so the result does not reflect origin health.
+     * The caller cancelled or never queried the origin, so the result does not reflect origin
+     * health.
      */
     isUnused: omittable(since(2, optional(flag), undefined), undefined),
   }),
@@ -312,7 +313,7 @@ const fence = struct({
   shard: counter<ShardId>(),
   epoch: counter<Epoch>(),
   mapVersion: counter<MapVersion>(),
-  /** The greatest sequence that the reply reveals. */
+  /** The greatest sequence that the reply depends on. */
   sequence: counter(),
 });
 
@@ -323,7 +324,7 @@ const servedBy = struct({
   lagMs: counter(),
 });
 
-/** The terms on which a near cache may keep a value. */
+/** The conditions under which a near cache may store a value. */
 const nearTerms = struct({
   /** The maximum time to cache the value, in milliseconds; 0 means do not cache. */
   ttlMs: counter(),
@@ -396,11 +397,11 @@ export const dataReply = union({
     sequence: counter(),
     achieved,
   }),
-  /** Loads are answered with a `get` reply. */
+  /** Loads receive a `get` reply. */
   load: unused,
   fill: struct({
     fence,
-    /** ENDED = the load had failed, and its lease has ended. */
+    /** ENDED means that the load failed and its lease was released. */
     status: word(["STORED", "SUPERSEDED", "ENDED"]),
     version: counter(),
     achieved,
@@ -499,7 +500,7 @@ export function waitMsOf(request: DataRequest): number {
   return request.kind === "load" || request.kind === "step" ? (request.waitMs ?? 0) : 0;
 }
 
-/** The bytes of the values in a request, which it keeps while it waits. */
+/** The size of the values that a request retains while it waits. */
 export function valueBytesOf(request: DataRequest): number {
   if (request.kind === "step") return request.call.length;
   if (request.kind === "behind") {

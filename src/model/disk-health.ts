@@ -1,4 +1,4 @@
-// Health messages about disks and journals. `cluster-health.ts` includes it.
+// Health messages about disks and journals, used by `cluster-health.ts`.
 
 /** A node whose disk needs attention. */
 export type DiskStatus = {
@@ -17,7 +17,7 @@ export type JournalProblems = {
   readonly failures?: readonly string[];
 };
 
-/** One fault may affect the files of all shards. */
+/** The maximum number of causes listed, since one fault may affect the files of all shards. */
 const namedMax = 3;
 
 export function diskProblems(disks: readonly DiskStatus[]): string[] {

@@ -10,7 +10,7 @@ const dash = 0x2d;
 const backslash = 0x5c;
 
 /**
- * Whether the whole key matches. Only the last `*` is ever tried again, so the time is at most the
+ * Whether the whole key matches. Only the last `*` is backtracked, so the time is at most the
  * product of both lengths.
  */
 export function matchesGlob(pattern: Uint8Array, key: Uint8Array): boolean {

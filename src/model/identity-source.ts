@@ -32,7 +32,7 @@ export class IdentitySource {
     return this.#pending;
   }
 
-  /** A new identity. Give it to {@link conclude} exactly once. */
+  /** Returns a new identity. Pass its sequence number to {@link conclude} exactly once. */
   next(): RequestIdentity {
     const requestSeq = this.nextSeq();
     // ⚑ acked-below-open

@@ -45,7 +45,7 @@ export function isNodeId(text: string): text is NodeId {
 /** A node's name in a message. */
 export const nodeName = plainText({ what: "node id", is: isNodeId });
 
-/** A node's name in a message, or an empty text for none. */
+/** A node's name in a message, or an empty string for none. */
 export const nodeNameOrNone = sentAs<NodeId | undefined, NodeId | "">(
   plainText({
     what: "node id",

@@ -58,7 +58,7 @@ export class ItemCursor {
   readonly item = new PlainItem();
   writtenAt = 0 as ShardTime;
   frequency = 0;
-  /** All rare fields, if the item has one that `item` has no place for. */
+  /** All rare fields, if the item has one that `item` cannot represent. */
   rare: RareFields | undefined = undefined;
   readonly #reader: Reader;
   readonly #view: DataView;

@@ -30,9 +30,9 @@ export const limits = {
   ttlMsMax: 10 * 365 * 24 * 3_600_000,
   /** Items of one Batch request. */
   batchItemsMax: 4096,
-  /** Unanswered operations on one request stream. */
+  /** In-flight operations on one request stream. */
   sessionOperationsMax: 16_384,
-  /** Bytes of unanswered large writes beyond which a node stops reading their stream. */
+  /** Bytes of in-flight large writes beyond which a node stops reading their stream. */
   sessionLargeBytesMax: 12 * mib,
   /**
    * Bytes of replies that may wait on one request stream before it stops reading requests. They
@@ -89,7 +89,7 @@ export const limits = {
   /** The limit for unauthenticated clients: the arguments of HELLO and AUTH are short. */
   respUnauthenticatedArgsMax: 10,
   respBulkBytesOfStrangersMax: 16 * kib,
-  /** Bytes of one reply of a step: it must fit into a message to the node that asked. */
+  /** Bytes of one reply of a step: it must fit into a message to the requesting node. */
   respReplyBytesMax: 15 * mib,
   /** The reply limit for a long operation, and for a collection that is read in parts. */
   respLongReplyBytesMax: 80 * mib,
@@ -104,11 +104,11 @@ export const limits = {
   respClientsBytesMax: 256 * mib,
   /** Redis clients per node. Each needs a socket, so a low open file limit reduces this. */
   respClientsMax: 50_000,
-  /** Keys that a client may ask for in one Scan. */
+  /** Keys that a client may request in one Scan. */
   scanKeysMax: 10_000,
   /** Keys that one scan examines, which takes a fraction of a millisecond. */
   scanLooksMax: 1024,
-  /** Items that one write may evict. If it needs more room, they are evicted step by step first. */
+  /** Items that one write may evict. If it needs more, they are evicted incrementally first. */
   evictionsPerWriteMax: 2048,
   /** Tags whose stamps a shard keeps while the cluster has version 1. */
   tagStampsPerShardMax: 65_536,
@@ -130,7 +130,7 @@ export const limits = {
   dedupeClientsMax: 8192,
   /** Milliseconds of shard time after which an idle client's outcomes are discarded. */
   clientSessionMs: 10 * 60_000,
-  /** Load leases of a shard at the same time: each is a row of its tables. */
+  /** Concurrent load leases per shard: each is a row in its tables. */
   loadLeasesPerShardMax: 16_384,
   /** Milliseconds until a load lease expires: the most a caller may request, and the default. */
   loadLeaseMsMax: 60_000,
@@ -145,21 +145,21 @@ export const limits = {
   flushBytesMax: mib,
   /** Dirty items of one namespace in one shard. Their rows are part of the shard's tables. */
   dirtyItemsMax: 16_384,
-  /** Unfinished tasks that a node has given to one worker of an origin, or holds for the next. */
+  /** Unfinished tasks that a node has assigned to one origin worker, or queued for the next. */
   originTasksMax: 4096,
   /** Items that one inspection of an origin compares. */
   inspectedItemsMax: 10_000,
   /** The callers and users that a node tracks for rate limiting. */
   boundedCallersMax: 10_000,
-  /** Keys of one origin on a node whose failed loads are remembered. */
+  /** Keys of one origin on a node that are tracked for backoff after failed loads. */
   restingKeysMax: 10_000,
   /** Records a replica keeps in its replication log for resume and rewind. */
   replicationLogRecordsMax: 65_536,
   /** Bytes in the replication logs of all replicas on a node. A small node keeps less. */
   replicationLogsBytesMax: 256 * mib,
   /**
-   * The part of that for records that every replica has: for near caches, and replicas that are
-   * behind when another primary takes over. About a second of small writes.
+   * The part of those logs for fully replicated records, which near caches and lagging replicas
+   * need after a failover. About a second of small writes.
    */
   spareRecordsBytesMax: 32 * mib,
   /** Bytes that a replica stages while it rewinds. */
@@ -214,7 +214,7 @@ export const limits = {
   usersMax: 4096,
   tokensPerUserMax: 16,
   grantsPerUserMax: 64,
-  /** Unanswered calls to one peer. */
+  /** In-flight calls to one peer. */
   peerCallsMax: 16_384,
   /** Kinds of requests that a node counts separately: by listener, operation and namespace. */
   meteredRequestsMax: 2048,
@@ -240,6 +240,8 @@ export const limits = {
   consolePagesMax: 32,
   /** Bytes of an action that a page of the console sends. */
   consoleActionBytesMax: 128 * kib,
-  /** A node's own proposals that wait for the leader's response. Its shards repeat any others. */
+  /**
+   * A node's own proposals that wait for the leader's response. Its shards retry the rest later.
+   */
   offersMax: 256,
 } as const;

@@ -23,7 +23,7 @@ export const incomingLink = struct({
   /** Empty if its worker's configuration has none. */
   name: text(),
   address: text(),
-  /** The linked namespaces that its workers have had a role on; `*` = all. */
+  /** The linked namespaces that its workers have had a role on; `*` means all. */
   namespaces: list(text()),
 });
 export type IncomingLink = ValueOf<typeof incomingLink>;
@@ -95,7 +95,7 @@ export const linkHealth = struct({
   name: text(),
   isIncoming: flag,
   lagMs: counter(),
-  /** Empty means none is known. */
+  /** Empty if no error is known. */
   error: text(),
 });
 export type LinkHealth = ValueOf<typeof linkHealth>;

@@ -75,7 +75,7 @@ export type Quantity = Common<number> & {
   readonly noneAllowed: boolean;
 };
 export type Toggle = Common<boolean> & { readonly kind: "toggle" };
-/** Some of these letters, or `none`. */
+/** A subset of the given flag letters, or `none`. */
 export type Letters = Common<string> & { readonly kind: "letters"; readonly letters: string };
 export type NamespaceSetting = Choice | Quantity | Toggle | Letters;
 

@@ -46,7 +46,9 @@ export function parseNamespaceAssignments(
   return parseFields(fields, base, malformed);
 }
 
-/** The problems that assignments have with any base, which excludes conflicts between settings. */
+/**
+ * Validates assignments independently of a base config, so conflicts between settings are ignored.
+ */
 export function assignmentProblems(assignments: readonly string[]): readonly string[] {
   const { fields, malformed } = splitAssignments(assignments);
   const parsed = parseFields(fields, defaultNamespaceConfig, malformed, rangeProblems);
@@ -316,7 +318,7 @@ function unknownField(name: string): string {
   return `unknown field ${shown(name)}${hint}; valid fields are ${namespaceFieldNames.join(", ")}`;
 }
 
-/** The number of insertions, deletions and replacements between two texts. */
+/** The Levenshtein distance between two strings. */
 function editDistance(a: string, b: string): number {
   let row = Array.from({ length: b.length + 1 }, (_, j) => j);
   for (let i = 1; i <= a.length; i++) {

@@ -65,7 +65,8 @@ export class PlainItem implements SetRecord, Dedupe {
 
   /** Points this object at another key. */
   point(view: DataView, keyAt: number, keyEnd: number): void {
-    // Storing a young object in an old one is slow, and most keys follow others of their frame.
+    // Storing a young object in an old one triggers a GC write barrier, and consecutive keys
+    // usually share a frame.
     if (this.view !== view) this.view = view;
     this.keyAt = keyAt;
     this.keyEnd = keyEnd;
@@ -74,7 +75,7 @@ export class PlainItem implements SetRecord, Dedupe {
     this.#value = undefined;
   }
 
-  /** @param at where the client's ID lies in `view` */
+  /** @param at the offset of the client id in `view` */
   identify({ clientId, requestSeq, ackedUpTo }: RequestIdentity, at: number, end: number): void {
     this.clientId = clientId;
     this.clientAt = at;

@@ -22,7 +22,7 @@ const quantityPattern = /^(\d{1,16}(?:\.\d{1,6})?)\s*([a-z]*)$/;
 
 /**
  * A size in bytes: a plain integer, or a number with b, kb, mb, gb or tb (powers of 1024, also
- * written as KiB, Ki or k). undefined when it is malformed, or not an integer of bytes.
+ * written as KiB, Ki or k). Returns undefined if it is malformed or not a whole number of bytes.
  */
 export function parseSize(text: string): number | undefined {
   return parseQuantity(text, sizeUnits);
@@ -30,7 +30,7 @@ export function parseSize(text: string): number | undefined {
 
 /**
  * A duration in milliseconds: a plain integer, or numbers with ms, s, m, h or d, as in "1h30m".
- * undefined when it is malformed, or not an integer of milliseconds.
+ * Returns undefined if it is malformed or not a whole number of milliseconds.
  */
 export function parseDuration(text: string): number | undefined {
   const terms = text.trim().split(/(?<=[a-z])\s*(?=\d)/i);

@@ -27,23 +27,23 @@ const requestShape = union({
     key: bytes,
     commands: list(args),
     isRead: flag,
-    /** If any of these keys' marks has changed, nothing runs. */
+    /** If any of these keys' fingerprints has changed, nothing runs. */
     watched: list(struct({ key: bytes, mark: text() })),
-    /** The keys that they may change. */
+    /** The keys that the commands may change. */
     written: args,
   }),
   /** Requests fingerprints that change whenever the keys do. */
   marks: struct({ keys: args }),
   /** A request of the SDK, or of gRPC. */
   item: struct({ request: dataRequest }),
-  /** Empty texts match every key. */
+  /** An empty `type` matches keys of every type. */
   scan: struct({ cursor: counter(), count: counter(), pattern: bytes, type: text() }),
   /** Deletes the given keys, or all keys if the list is empty. */
   delete: struct({ keys: args }),
 });
 
 const responseShape = union({
-  /** Each reply is bytes for the client. */
+  /** Each reply is raw RESP, passed to the client unchanged. */
   replies: struct({ isAborted: flag, replies: args }),
   item: struct({ reply: dataReply }),
   keys: struct({ cursor: counter(), keys: args }),

@@ -14,7 +14,7 @@ export const ordinalLimit = 2 ** 21;
 /** A sequence in records and messages of replication. */
 export const streamSequence: Shape<Sequence> = within(0, ordinalLimit * countersPerEpoch - 1);
 
-/** At this counter, the primary asks for a new epoch. */
+/** At this counter, the primary requests a new epoch. */
 export const counterCeiling = countersPerEpoch - 2 ** 20;
 
 /** The sequence before the first record of every shard. */

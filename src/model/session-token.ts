@@ -17,10 +17,10 @@ type Seen = {
 };
 
 const nothing: readonly Sequence[] = [];
-/** Epochs whose last sequences are kept. If there are more, the first and the latest stay. */
+/** The maximum number of epochs tracked. Beyond it, the first and the latest ones are kept. */
 const epochsMax = 4;
 
-/** Accumulates everything that the session receives. */
+/** Accumulates the sequences that a session observes. */
 export class SessionToken {
   /** Ranges without overlap, in ascending order. */
   #seen: readonly Seen[] = [];

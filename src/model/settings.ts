@@ -61,7 +61,8 @@ export const settings = struct({
    */
   home: since(2, text(), ""),
   /**
-   * The loss that an acknowledged write survives; with "region", one replica is in another region.
+   * The failure that an acknowledged write survives; with "region", one replica is in another
+   * region.
    */
   survive: since(2, word(["zone", "region"]), "zone"),
   /** Read replicas of each shard in every region that has no primary or backup of it. */

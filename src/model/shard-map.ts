@@ -32,7 +32,7 @@ import type {
 /** The process and node attributes in a registration. */
 export const registration = struct({
   storeId: text<StoreId>(),
-  /** Random per process start: a process recognizes its own registration by it. */
+  /** Random for each process start. A process uses it to recognize its own registration. */
   bootId: text(),
   address: text(),
   httpAddress: text(),
@@ -207,8 +207,8 @@ export const shard = struct({
   /** The operation id of the running handover, or undefined. */
   pendingOp: optional(counter()),
   /**
-   * The last sequence of the last primary, if that sealed its replica and its node returned with
-   * it. A successor that has everything up to here loses nothing.
+   * The previous primary's last sequence, if its node restarted from a checkpoint. A successor that
+   * has all records up to it loses no data.
    */
   sealedAt: omittable(since(2, optional(counter<Sequence>()), undefined), undefined),
   /**
@@ -218,7 +218,7 @@ export const shard = struct({
   followers: omittable(since(2, someMembers, undefined), undefined),
   /**
    * The last epoch that began with a read replica's items, since no in-sync replica was left. A
-   * later primary that does not have that epoch in its lineage must distrust its items, too.
+   * later primary that does not have that epoch in its lineage must mark its items stale, too.
    */
   staleEpoch: omittable(since(2, optional(counter<Epoch>()), undefined), undefined),
   /** Set while the shard's primary is one that was chosen explicitly. */
@@ -237,7 +237,7 @@ export const shard = struct({
   /** Set while it grants no locks in some namespaces (PROTOCOL §17). */
   lockWait: omittable(since(4, optional(lockWait), undefined), undefined),
   /**
-   * Includes the in-sync set unless it is closed; undefined means that it has no durable namespace.
+   * Includes the in-sync set unless the shard is closed; undefined if it has no durable namespace.
    */
   recoverySet: omittable(since(4, optional(list(recoveryMember)), undefined), undefined),
   /** Set while its durable namespaces are closed (PROTOCOL §21). */

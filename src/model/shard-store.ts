@@ -41,7 +41,7 @@ import type { TagSkipping } from "./tag-skips.js";
 
 /** The result of a read. The caller reuses one object for all reads. */
 export class ReadResult {
-  /** The location of the value, until the next call of any method of any store of the node. */
+  /** The location of the value. Valid until the next call on any of the node's stores. */
   bytes: Uint8Array = emptyBytes;
   start = 0;
   length = 0;
@@ -55,8 +55,8 @@ export class ReadResult {
   /** Shard time at which it was written. */
   writtenAt = 0 as ShardTime;
   /**
-   * The greatest revealed sequence that must be acknowledged before a linearizable reply: the
-   * item's record if in-sync, or the delete or invalidation behind a miss; otherwise 0.
+   * The highest sequence that must be acknowledged before a linearizable reply: the item's record
+   * if in-sync, or the delete or invalidation that caused a miss; otherwise 0.
    */
   reveals = 0 as Sequence;
 
@@ -109,9 +109,9 @@ export type Evaluation =
     }
   | {
       /**
-       * Nothing to log: a condition failed, a touch missed, a step has only read (MISS = not every
-       * key was there), or a retry found its outcome. UNREAD = the current item has to be loaded
-       * first.
+       * Nothing to log: a condition failed, a touch missed, a step only read, or a retry found its
+       * outcome. For a step, MISS means that a key was absent. UNREAD means that the item must be
+       * loaded first.
        */
       readonly kind: "answer";
       readonly status: "CONDITION_NOT_MET" | "MISS" | "REPEATED" | "UNCHANGED" | "UNREAD";
@@ -180,7 +180,7 @@ export type KeyQuery = {
   readonly headBytes: number;
 };
 
-/** Some keys, and the hash to continue from. */
+/** A page of keys, and the hash to continue from. */
 export type KeyPage = {
   readonly entries: readonly { readonly key: Uint8Array; readonly head: Uint8Array }[];
   readonly to: number;
@@ -209,14 +209,14 @@ export type DirtyItem = {
   readonly since: ShardTime;
 };
 
-/** An item that was set aside. Its version and expiry tell whether it is still the same. */
+/** An item that was set aside. Its version and expiry show whether it has changed. */
 export type RetainedItem = {
   readonly hash: number;
   readonly version: Sequence;
   readonly expiresAt: ShardTime;
 };
 
-/** The items at the first `taken` of some hashes. Two keys rarely share one. */
+/** The items for the first `taken` requested hashes. Hash collisions are rare. */
 export type PickedItems = { readonly items: ItemRun; readonly taken: number };
 
 /** A part of a scan over all items, in the order of their hashes. */
@@ -224,7 +224,7 @@ export type WalkChunk = {
   readonly items: ItemRun;
   /** Hashes of the items that another replica has. */
   readonly skipped: readonly number[];
-  /** The chunk has every item with a hash below this one, from where it began. */
+  /** The exclusive end of the hash range that the chunk covers. */
   readonly to: number;
   /** Whether the scan has reached {@link walkEnd}. */
   readonly done: boolean;
@@ -244,7 +244,7 @@ export type ResolvedNamespace = {
   readonly version: number;
   readonly generation: number;
   readonly config: NamespaceConfig;
-  /** The shard's shares of max_bytes and of max_items; 0 items = unlimited. */
+  /** The shard's shares of max_bytes and of max_items; a `shareItems` of 0 means unlimited. */
   readonly shareBytes: number;
   readonly shareItems: number;
 };
@@ -260,7 +260,7 @@ export type LinkLogView = {
   readonly floor: Sequence;
   /** The floor for the entries that may have affected a namespace. */
   floorOf(namespace: string): Sequence;
-  /** undefined until the first record of positions. */
+  /** Undefined until the first `link-positions` record. */
   readonly positions: readonly StoredPosition[] | undefined;
   readonly newest: Sequence;
   after(position: Sequence): Iterable<{ readonly sequence: Sequence; readonly names: LinkedNames }>;
@@ -281,7 +281,7 @@ export type ShardStore = {
   configOf(id: NamespaceId): ResolvedNamespace | undefined;
 
   /**
-   * Looks an item up, and tells the eviction policy about a hit. Returns true for a hit and fills
+   * Looks up an item, and records a hit with the eviction policy. Returns true for a hit and fills
    * `out`; false for a miss, with only `out.reveals` set. An item with expiresAt ≤ now is a miss.
    */
   read(namespace: NamespaceId, key: Uint8Array, now: ShardTime, out: ReadResult): boolean;
@@ -330,8 +330,7 @@ export type ShardStore = {
   loadRight(name: KeyName, now: ShardTime, leaseMs: number): LoadRight;
   /**
    * Call this after a {@link read} that hit. Returns whether to refresh the value early. The
-   * response is random: the sooner the expiry and the longer the loads, the likelier it is
-   * (XFetch).
+   * probability grows as expiry nears and with the load duration (XFetch).
    */
   refreshDue(name: KeyName, now: ShardTime, expiresAt: ShardTime): boolean;
   /** Whether {@link refreshDue} could hold at this time, for any key. */
@@ -358,7 +357,7 @@ export type ShardStore = {
   expiryDue(now: ShardTime): boolean;
   /**
    * Up to `max` evictions that this node should log, because a budget of this shard has shrunk or a
-   * write waits for room. Empty when none are needed, or the policy never evicts.
+   * write waits for memory. Empty when none are needed, or the policy never evicts.
    */
   overflow(max: number): readonly Eviction[];
   /**
@@ -404,7 +403,7 @@ export type ShardStore = {
   populated(): readonly NamespaceId[];
   /** After a split or merge: moves up to `max` items here. Returns true once none remain. */
   receiveWaiting(max: number): boolean;
-  /** How many items of these namespaces are stale by a soft invalidation; none = no entry. */
+  /** Counts the soft-invalidated items of these namespaces. Those with none are omitted. */
   countStale(ids: ReadonlySet<NamespaceId>): ReadonlyMap<NamespaceId, number>;
   /** The keys of live items from hash `from` on. Never splits a hash. */
   keys(namespace: NamespaceId, from: number, query: KeyQuery, now: ShardTime): KeyPage;
@@ -413,11 +412,11 @@ export type ShardStore = {
    * this replica stays the shard's primary throughout.
    */
   sample(request: SampleOptions): Steps<ReadonlyMap<NamespaceId, readonly SampledItem[]>>;
-  /** The current item under each name, or undefined. */
+  /** The current item with this key, or undefined. */
   copyOf(name: KeyName): ItemCopy | undefined;
   /**
-   * Writes the items of a scan and keeps their versions, stamps and expiries. If there is no room,
-   * later ones are evicted first. @throws {Error} when memory runs out
+   * Writes the items of a scan and keeps their versions, stamps and expiries. Under memory
+   * pressure, later items are evicted first. @throws {Error} when memory runs out
    */
   seed(items: ItemRun): void;
   /** Installs an item that was fetched by key because it changed recently. */
@@ -500,7 +499,7 @@ export type CurveObserver = {
 
 /** The metadata that a merged store needs from each source shard. */
 export type StoreHistory = Pick<MergedPart, "slots" | "behindMs"> & {
-  /** Failovers may have lost the sequences between each two of these. */
+  /** The sequence ranges that failovers may have lost. */
   readonly lost: readonly { readonly after: Sequence; readonly before: Sequence }[];
 };
 
@@ -527,12 +526,12 @@ export type CacheEngine = {
     parts: readonly (StoreHistory & { readonly shard: ShardId })[],
     at: Pick<Merge, "last" | "time">,
   ): ShardStore;
-  /** Follows the rules of this cluster version from now on; before the first call, the newest. */
+  /** Applies the rules of this cluster version from now on. Defaults to the newest version. */
   setClusterVersion(version: ClusterVersion): void;
   readonly curves: CurveObserver;
   /** A sample of the hits since the last `take`: the hashes of their keys, by shard. */
   readonly reads: { readonly isEmpty: boolean; take(): ReadonlyMap<ShardId, readonly number[]> };
-  /** Evaluates a step that only reads as if its namespace existed and were empty. */
+  /** Evaluates a read-only step as if its namespace existed and were empty. */
   readNothing(request: StepRequest): Evaluation;
   /** Notifies the listener of items removed from this node's primaries. */
   listen(listener: RemovalListener): void;
@@ -561,9 +560,7 @@ export type CacheEngine = {
    */
   reassign(change: () => void, areCopiesAwaited: boolean): boolean;
   endOverdrafts(): void;
-  /**
-   * How far the fullest namespace of the primaries here is filled with unevictable items, 0 to 1.
-   */
+  /** The highest fraction of any namespace's local budget that unevictable items fill, 0 to 1. */
   unevictableRatio(): number;
   /** Sets the namespaces that share the nodes' free memory, with their `max_bytes_pct`. */
   setPool(weights: ReadonlyMap<NamespaceId, number>): void;
@@ -574,8 +571,8 @@ export type CacheEngine = {
    */
   capacity(passedMs: number, memoryBytes: number): number;
   /**
-   * Before cluster version 4: the part of their shares that the shards here may fill so that all
-   * fit into memory: 1 unless memory is short. Call this a few times a second.
+   * Before cluster version 4: the fraction of their shares that local shards may fill. It is 1
+   * unless memory is short. Call this a few times a second.
    * @param isRoomAwaited whether a replica did not fit and will be tried again
    */
   allowance(isRoomAwaited: boolean): number;

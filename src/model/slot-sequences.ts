@@ -52,7 +52,7 @@ export class SlotSequences {
     for (const entry of this.#highest?.entries() ?? []) if (entry[1] > noSequence) yield entry;
   }
 
-  /** Drops all numbers, which mean nothing in another cluster. */
+  /** Drops all sequences, which are invalid in another cluster. */
   forget(): void {
     this.#highest = undefined;
   }

@@ -76,7 +76,7 @@ function slotOfTagged(key: Uint8Array, open: number): Slot {
   return ((isTag ? crc16(key, open + 1, close) : crc16(key)) & (slotCount - 1)) as Slot;
 }
 
-/** The slot of a key given as text, by its UTF-8. */
+/** The slot of a key given as text, computed from its UTF-8 encoding. */
 export function slotOfText(key: string): Slot {
   return slotOfAscii(key) ?? slotOf(utf8(key));
 }

@@ -32,7 +32,7 @@ export type StepItem = {
   readonly tags: readonly string[];
   /** Memory that it is charged for; 0 means this step wrote it. */
   readonly bytes: number;
-  /** How often it was recently requested, 0 to 15. */
+  /** The recent access frequency, 0 to 15. */
   readonly frequency: number;
 };
 
@@ -76,7 +76,7 @@ export type StepPages = {
   length(page: number): number;
   /** Writes a whole page, which may be new. The caller must not modify the bytes afterwards. */
   write(page: number, bytes: Uint8Array): void;
-  /** Replaces a byte range of a page. Replicas are sent only these. */
+  /** Replaces a byte range of a page. Only the edit is replicated. */
   edit(page: number, at: number, removed: number, added: Uint8Array): void;
   /** Applies several edits in order. */
   patch(page: number, edits: readonly PageEdit[]): void;
@@ -108,7 +108,7 @@ export type PlainItems = {
   expire(key: Uint8Array, ttl: TtlChoice): boolean;
 };
 
-/** Some keys of a scan, and the cursor of the next page; 0 means that there is none. */
+/** One page of a scan, and the cursor of the next page; 0 means that there is none. */
 export type StepKeys = { readonly keys: readonly Uint8Array[]; readonly cursor: number };
 
 /** Adds access to the pages of large values, for steps that may block. */
@@ -160,6 +160,6 @@ export type StepItems = PlainItems & {
 
 /**
  * Runs a call in a step and returns its result. If it throws a CacheError, the step has had no
- * effect. It must end soon, since its shard's node does nothing else meanwhile.
+ * effect. It must finish quickly, since it blocks the node's event loop.
  */
 export type StepProgram = (call: StepPayload, items: StepItems) => Uint8Array;

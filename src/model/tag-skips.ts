@@ -1,5 +1,5 @@
-// The interface through which a primary skips the invalidation of tags that its shard cannot hold
-// (PROTOCOL §C3).
+// The interface through which a primary skips the invalidation of tags that no item in its shard
+// can have (PROTOCOL §C3).
 
 import { utf8 } from "../base/bytes.js";
 import { hash32 } from "../base/hash.js";

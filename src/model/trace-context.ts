@@ -20,7 +20,7 @@ export function traceContextOf(traceparent: string): TraceContext | undefined {
   return (Number.parseInt(flags, 16) & sampled) === 0 ? undefined : traceContext(trace, span);
 }
 
-/** @param trace @param span as hexadecimal digits */
+/** Builds a context from hexadecimal trace and span ids. */
 export function traceContext(trace: string, span: string): TraceContext {
   const digits = trace + span;
   const context = new Uint8Array(traceContextBytes);

@@ -1,5 +1,5 @@
 // The users of a cluster: their roles on namespaces, and the hashes of their tokens. They are part
-// of the control state, so that every node knows the same ones.
+// of the control state, so all nodes agree on them.
 
 import {
   counter,
@@ -44,7 +44,7 @@ export const user = struct({
   name: text(),
   grants: list(grant),
   tokens: list(accessToken),
-  /** Certificates that were issued before this time are refused: seconds since 1970. */
+  /** Certificates issued before this Unix time, in seconds, are rejected. */
   certificatesSince: counter(),
 });
 export type User = ValueOf<typeof user>;

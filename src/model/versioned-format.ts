@@ -7,7 +7,7 @@ import { type ClusterVersion, spokenVersions } from "./cluster-version.js";
 
 /** Thrown for data written in a later release's format. */
 export class NewerFormatError extends DecodeError {
-  /** The cluster version that a release must support to read them. */
+  /** The cluster version that a release must support to read the data. */
   readonly needed: ClusterVersion;
 
   constructor(what: string, needed: ClusterVersion) {

@@ -107,7 +107,7 @@ export class NearStream {
     this.#interrupt(shard);
   }
 
-  /** Asks the node to prove that no change was missed. */
+  /** Sends a probe, whose response proves that no change was missed. */
   probe(): void {
     if (this.#followed.size === 0) return;
     const number = ++this.#probes;

@@ -28,7 +28,7 @@ export type NearUpdate = {
   })[];
 };
 
-/** A read in flight. Its result is cached unless a change overtakes it. */
+/** A read in flight. Its result is cached unless it is invalidated in the meantime. */
 export type NearRead = {
   readonly namespace: NearNamespace;
   readonly key: string;
@@ -95,7 +95,7 @@ export class NearTable {
     const item = namespace.items.get(key);
     if (item === undefined || item.codec !== codec) return undefined;
     const shard = this.#bySlot[item.slot] ?? noShard;
-    // The item stays: it is valid again if the shard's stream continues without a gap.
+    // Keep the item: it is valid again if the shard's stream continues without a gap.
     if (now >= shard.freshUntil) return undefined;
     if (
       now >= item.keepUntil ||
@@ -115,7 +115,7 @@ export class NearTable {
     return { namespace, key, slot, moment: this.#logicalTime, sequence };
   }
 
-  /** Caches the result of a read, unless a change has overtaken it. */
+  /** Caches the result of a read, unless it was invalidated while in flight. */
   endRead(read: NearRead, fields: NearFields): void {
     const { namespace, key, slot, moment } = read;
     const changed = this.#changed[slot] ?? 0;

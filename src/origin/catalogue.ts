@@ -1,5 +1,5 @@
 // Queries the PostgreSQL system catalogs for a schema snapshot of the mapped tables, and for a
-// fingerprint that reveals schema changes.
+// fingerprint that detects schema changes.
 
 import type { Catalogue } from "../changes/schema-snapshot.js";
 import type { Database } from "../postgres/database.js";
@@ -35,9 +35,9 @@ const storedParts = perTable("jsonb_agg(to_jsonb(s) - 'place' ORDER BY s.oid::bi
 const members = perTable("jsonb_agg(oid)", "member");
 
 /**
- * One row for each mapped table. `shape` has the versions (xmin) of all that describes its columns,
- * and of its row-level security, which decides what a loader sees. Nothing here may wait for a lock
- * on a table: the view pg_publication_tables would, on any that is published.
+ * One row for each mapped table. `shape` has the versions (xmin) of all catalog rows that describe
+ * its columns, and of its row-level security, which decides what a loader sees. The query must not
+ * wait for table locks, so it avoids the view pg_publication_tables, which locks published tables.
  */
 const snapshots = `
   WITH RECURSIVE mapped AS (
@@ -180,7 +180,7 @@ export async function inspect(database: Database, context: CatalogueQuery): Prom
   return snapshot;
 }
 
-/** Returns only the text of {@link inspect}, for when it is probably unchanged. */
+/** Returns only the fingerprint of {@link inspect}, for when it is probably unchanged. */
 export async function fingerprintOf(database: Database, context: CatalogueQuery): Promise<string> {
   const text = `${snapshots} SELECT ${fingerprint}`;
   const [row] = await database.rows<Pick<Catalogue, "text">>(text, valuesOf(context));

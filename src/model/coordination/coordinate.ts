@@ -60,7 +60,7 @@ const stored = union({
 });
 type Windows = Extract<ValueOf<typeof stored>, { kind: "limit" }>["windows"];
 
-/** Periods that are counted under one key. */
+/** The maximum number of distinct periods per key. */
 const windowsMax = 8;
 
 const requests = message(requestShape, { what: "a rate limit or lock request", format });
@@ -85,7 +85,7 @@ type LimitFields = {
   readonly cost?: number | null | undefined;
 };
 
-/** A rate limit request, as callers send it. @throws {CacheError} INVALID_ARGUMENT */
+/** Validates and builds a rate limit request. @throws {CacheError} INVALID_ARGUMENT */
 export function limitQuery({ max, periodMs, cost }: LimitFields): CoordinationRequest {
   assertValid(numberProblem("max", max, 1, limits.limitMax));
   assertValid(numberProblem("period_ms", periodMs, 1, limits.ttlMsMax));
@@ -104,7 +104,7 @@ type LockFields = {
 
 const wants = ["take", "renew", "leave"] as const;
 
-/** A lock request, as callers send it. @throws {CacheError} INVALID_ARGUMENT */
+/** Validates and builds a lock request. @throws {CacheError} INVALID_ARGUMENT */
 export function lockQuery({ owner, want, ttlMs, placeMs }: LockFields): CoordinationRequest {
   assertValid(numberProblem("the length of owner", owner.length, 1, limits.clientIdMax));
   assertValid(numberProblem("want", want, 0, wants.length - 1));
@@ -132,7 +132,7 @@ export function coordinationStep(
   };
 }
 
-/** Whether a step's call, or its result, is one of these. */
+/** Whether a step's call, or its result, belongs to a lock or rate limit. */
 export function isCoordination(bytes: Uint8Array): boolean {
   return bytes[0] === format;
 }
@@ -178,7 +178,7 @@ export function withheldLock({ want, owner }: LockRequest, heldMs: number): Step
 /** A store that cannot block requests omits `wait`; its callers poll. */
 type CoordinationItems = PlainItems & Partial<Pick<StepItems, "wait" | "hasWaited">>;
 
-/** The program: see {@link StepProgram}. */
+/** Executes a lock or rate limit request; see {@link StepProgram}. */
 export function coordinate(call: Uint8Array, items: CoordinationItems): Uint8Array {
   const requested = requests.decode(call);
   const existing = items.get(items.key);
@@ -205,7 +205,7 @@ function lock(before: LockState, requested: LockRequest, items: CoordinationItem
       msMax: position.idleMs,
     });
   }
-  // The caller may have died or left while its request was blocked, so it has to ask again.
+  // The caller may have crashed or cancelled while its request was blocked, so it must retry.
   // ⚑ woken-waiter-takes-nothing
   if (isIdle || items.hasWaited) {
     const { ahead = 0, heldMs = 0 } = position ?? {};

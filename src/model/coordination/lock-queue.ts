@@ -18,18 +18,21 @@ export const lockState = struct({
     }),
   ),
   waiting: LockWaiters.shape,
-  /** Callers that have left, so that their delayed requests cannot acquire the lock. */
+  /**
+   * Callers that have released or cancelled, so that their delayed requests cannot acquire the
+   * lock.
+   */
   gone: list(struct({ owner: text(), until: counter() })),
 });
 export type LockState = ValueOf<typeof lockState>;
 
 export const free: LockState = { holder: undefined, waiting: LockWaiters.none, gone: [] };
 
-/** How long callers that have left are remembered, in milliseconds, and how many. */
+/** The retention time and maximum number of `gone` entries. */
 const goneMs = 5000;
 const goneMax = 16;
 
-/** A queue above this length is long: its head renews all places, for `longPlaceMs`. */
+/** Above this length, the head of the queue renews all entries, for `longPlaceMs`. */
 export const shortQueueMax = 32;
 export const longPlaceMs = 15_000;
 
@@ -41,7 +44,7 @@ export type LockRequest = {
    * queue.
    */
   readonly want: "take" | "renew" | "leave";
-  /** Milliseconds until the lock expires. With `leave`, 0 lets the owner return. */
+  /** Milliseconds until the lock expires. With `leave`, 0 lets the same owner lock again. */
   readonly ttlMs: number;
   /** How long a waiter keeps its queue position; 0 if the caller does not wait. */
   readonly placeMs: number;
@@ -60,7 +63,7 @@ export type LockResponse = {
 
 /**
  * Evaluates a lock request.
- * @param nextFence greater than every fencing token of the key before
+ * @param nextFence greater than every earlier fencing token of the key
  * @throws {CacheError} OVERLOADED when the queue is full
  */
 export function decide(
@@ -97,7 +100,7 @@ export function decide(
 export type QueuePosition = Pick<LockResponse, "ahead" | "heldMs"> & {
   /** The owner at the head of the queue. */
   readonly first: string;
-  /** Milliseconds until the caller must act even if nobody changes the lock; 0 means now. */
+  /** Milliseconds until the caller must act even if the lock does not change; 0 means now. */
   readonly idleMs: number;
 };
 
@@ -123,7 +126,7 @@ export function positionOf(
   };
 }
 
-/** When the waiter at `index` has to renew its place. */
+/** When the waiter at `index` has to renew its queue entry. */
 function renewalTime(waiting: LockWaiters, index: number, placeMs: number): number {
   const own = (waiting.get(index)?.until ?? 0) - placeMs / 2;
   if (index > 0 || waiting.length <= shortQueueMax) return own;
@@ -181,7 +184,7 @@ function queued(
 /**
  * Every write replicates the whole queue, so renewals by each waiter would have quadratic cost. A
  * dead waiter does no harm until it reaches the head. Then these renewals stop, live waiters renew
- * their own places, and the dead ones expire together.
+ * their own entries, and the dead ones expire together.
  */
 function renewedByHead(waiting: LockWaiters, now: number): LockWaiters {
   if (waiting.length <= shortQueueMax) return waiting;

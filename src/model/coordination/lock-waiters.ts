@@ -1,12 +1,12 @@
-// The queue of a lock, kept in its stored form: a list of owner names, each with the time at which
-// its place expires. A request concerns one entry of up to a thousand, so the others are copied as
-// bytes and never decoded.
+// The queue of a lock, kept in its stored form: a list of owner names, each with an expiry time. A
+// request concerns one entry of up to a thousand, so the others are copied as bytes and never
+// decoded.
 
 import { Reader, Writer } from "../../base/binary.js";
 import { emptyBytes } from "../../base/bytes.js";
 import type { Shape } from "../../base/shape.js";
 
-/** A queued caller, and the shard time until which it keeps its place. */
+/** A queued caller, and the shard time at which its entry expires. */
 type Waiter = { readonly owner: string; readonly until: number };
 
 /** An immutable queue of waiters, in arrival order. */
@@ -18,7 +18,7 @@ export class LockWaiters {
   };
 
   readonly length: number;
-  /** When the last place expires; 0 if the queue is empty. */
+  /** When the last entry expires; 0 if the queue is empty. */
   readonly lastExpiry: number;
   readonly #bytes: Uint8Array;
   /** The offset of each entry, followed by the end of the last one. */
@@ -71,7 +71,7 @@ export class LockWaiters {
     return LockWaiters.#join([this.#entries(0, index), this.#entries(index + 1)], this.length - 1);
   }
 
-  /** If a place behind the first expires before `soon`, extends all of those to `until`. */
+  /** If an entry after the first expires before `soon`, extends all of those to `until`. */
   extended({ soon, until }: { readonly soon: number; readonly until: number }): LockWaiters {
     if (this.#expiries.every((expiry, index) => index === 0 || expiry >= soon)) return this;
     const reader = new Reader(this.#entries(1));

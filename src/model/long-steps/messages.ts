@@ -19,7 +19,7 @@ import { pageChange } from "../data-record.js";
 import type { Sequence, ShardTime } from "../ids.js";
 import { namespaceConfig } from "../namespace-config.js";
 
-/** Times are by the step's clock. */
+/** Times use the step's clock. */
 const time = double<ShardTime>();
 
 const job = struct({
@@ -43,7 +43,8 @@ const fetch = union({
 });
 export type Fetch = ValueOf<typeof fetch>;
 /**
- * The thread needs the first. The others are read-ahead, and only some of them may get a response.
+ * The thread needs the first read. The others are read-ahead, and only some of them may get a
+ * response.
  */
 export const fetchRequest = message(list(fetch));
 

@@ -16,7 +16,7 @@ export const largeItemBytes = 16 * 1024;
 
 /** An item without its value. It represents others that are not in the sample. */
 export const sampledItem = struct({
-  /** The beginning of the key, and its whole length. */
+  /** A prefix of the key, and its full length. */
   key: bytes,
   keyLength: counter(),
   tags: list(text()),

@@ -1,6 +1,6 @@
 // The types of the memory report: current usage, and predicted hit ratios at other sizes.
 
-/** Some of a namespace's items. The figures are estimates, unless the sample had all items. */
+/** A subset of a namespace's items. The figures are estimates, unless the sample had all items. */
 export type ItemGroup = {
   readonly items: number;
   readonly bytes: number;
@@ -21,7 +21,7 @@ export type PatternGroup = ItemGroup & { readonly pattern: Uint8Array };
 export type AgeGroup = ItemGroup & { readonly belowMs: number };
 
 export type LargeItem = {
-  /** Only the beginning, if it is shorter than `keyLength`. */
+  /** The key, truncated if it is shorter than `keyLength`. */
   readonly key: Uint8Array;
   readonly keyLength: number;
   /** Its footprint, with all elements of a collection. */
@@ -42,8 +42,8 @@ export type MemoryContents = {
   readonly deadBytes: number;
   readonly ages: readonly AgeGroup[];
   /**
-   * The largest first. These three are empty for users who may not read the namespace. An item is
-   * in one group of keys, but in one group for each of its tags.
+   * Largest first. `prefixes`, `tags` and `largest` are empty for users who may not read the
+   * namespace. An item is in exactly one prefix group, and in one tag group per tag.
    */
   readonly prefixes: readonly PatternGroup[];
   readonly tags: readonly PatternGroup[];
@@ -65,7 +65,7 @@ export type NamespaceMemory = {
   readonly maxBytes: number;
   readonly items: number;
   readonly bytes: number;
-  /** Absent without items, and beyond the 64 largest namespaces unless it is asked for by name. */
+  /** Absent without items, and beyond the 64 largest namespaces unless requested by name. */
   readonly contents?: MemoryContents | undefined;
   /**
    * Estimates at 0.5, 1, 1.5, 2 and 4 times `maxBytes`. Empty until there are enough reads, and if
@@ -77,7 +77,7 @@ export type NamespaceMemory = {
   readonly sampledReads: number;
 };
 
-/** A move of memory that would save loads. */
+/** A reallocation of memory between namespaces that would reduce misses. */
 export type MemoryAdvice = {
   readonly from: string;
   readonly to: string;
@@ -99,7 +99,7 @@ export type NodeMemoryUse = {
 };
 
 export type MemoryReport = {
-  /** The fullest first. */
+  /** Fullest first. */
   readonly namespaces: readonly NamespaceMemory[];
   /** Mutually compatible moves, best first. */
   readonly advice: readonly MemoryAdvice[];

@@ -51,8 +51,9 @@ export function missCurveOf(nodes: readonly CurveCounts[]): MissCurve | undefine
 
 /**
  * Adjusts the real miss count by the change in the miniature caches' misses. A sample may have more
- * or fewer popular keys than its share, but that error is in all miniatures alike, and cancels out.
- * A reduction is scaled to the real misses, so the estimate never saves more misses than occurred.
+ * or fewer popular keys than its share, but that error is the same in all miniature caches, and
+ * cancels out. A reduction is scaled to the real misses, so the estimate never saves more misses
+ * than occurred.
  */
 function missesAt({ reads, misses, simulatedMisses }: CurveCounts, scale: number): number {
   const present = simulatedMisses[presentScale] ?? 0;

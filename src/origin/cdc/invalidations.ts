@@ -35,7 +35,7 @@ export type SendOptions = {
   readonly onFailure: (error: unknown) => void;
 };
 
-/** What one call of {@link Invalidations.send} waits for. */
+/** The state of one call of {@link Invalidations.send}. */
 type Job = {
   readonly options: SendOptions;
   /** The number of unacknowledged parts. */

@@ -72,8 +72,8 @@ const all: ReadonlySet<string> = new Set();
 const ofRows: ReadonlySet<number | undefined> = new Set([..."IUD"].map((c) => c.charCodeAt(0)));
 
 /**
- * Whether a message need not be decoded: its table is not mapped, or everything in the table's
- * namespaces is invalidated anyway. Returns the number of changed rows in mapped tables.
+ * Checks whether decoding can be skipped, because the table is unmapped or its namespaces are fully
+ * invalidated. If so, returns the number of changed rows in mapped tables, else undefined.
  */
 export function skipped(feed: ChangeFeed, tables: LoggedTables, bytes: Buffer): number | undefined {
   if (!ofRows.has(bytes[0])) return undefined;

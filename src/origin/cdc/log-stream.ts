@@ -154,7 +154,7 @@ class LogStream {
     const { settings, signal } = this.#parts;
     const read = (bytes: Buffer, decode: () => Pgoutput.Message) => this.#read(bytes, decode);
     const open = (client: Client) => this.#open(client);
-    /** Handles each message at once, so that its order among positions is kept. */
+    /** Handles each message synchronously, to preserve its order relative to position updates. */
     class Follower extends PgoutputPlugin {
       override parse(bytes: Buffer): Pgoutput.Message {
         return read(bytes, () => super.parse(bytes));

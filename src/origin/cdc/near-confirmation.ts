@@ -20,7 +20,7 @@ export type NearConfirmationParts = {
 const barrierTag = "barrier";
 /** After this long, the tags are sent again without waiting for near caches. */
 const hedgeMs = 200;
-/** How long after the start of a request other tags may wait for its end. */
+/** The maximum time that other tags queue behind a running request. */
 const queueMs = 25;
 /** The values of an unresponsive near cache expire within this timeout. */
 const timeoutMs = 3000;

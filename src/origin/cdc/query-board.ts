@@ -80,7 +80,7 @@ export class QueryBoard {
   #board: Board | undefined;
   /** The position at which the board gains a column. */
   #rebuildAt: LogPosition | undefined;
-  /** Tables that applications may know; undefined means none were published yet. */
+  /** Tables already published to applications; undefined means none were published yet. */
   #listed: Set<string> | undefined;
   /** Tables not yet listed, each with the next transaction ID at the time of its discovery. */
   readonly #new = new Map<string, bigint>();
@@ -248,7 +248,7 @@ function hashOf(value: unknown): string {
   return createHash("sha256").update(JSON.stringify(value)).digest("base64url").slice(0, 12);
 }
 
-/** Names a published table without a replica identity, as FOR ALL TABLES produces them. */
+/** Names a published table without a replica identity, which FOR ALL TABLES can cause. */
 function rejectedWritesIn({ tables }: Catalogue): string | undefined {
   const table = tables.find(({ parts }) =>
     parts.some(({ loggedAs, identity }) => loggedAs !== null && identity?.length === 0),

@@ -76,7 +76,7 @@ export class QueryInvalidator implements Disposable {
     this.#parts = parts;
     this.#id = id;
     this.#items = client.namespace(queriesName, { codec: json<unknown>() });
-    // A heartbeat's TTL starts when it arrives, which may take as long again.
+    // A heartbeat's TTL starts when it arrives, which may take another `max_staleness`.
     this.#unread = new UnreadTables(Math.max(boardTtlMs, 2 * settings.maxStalenessMs));
     this.board = new QueryBoard({ ...parts, databaseId: id, unread: this.#unread });
     const key = watermarkKey(id);
@@ -130,8 +130,8 @@ export class QueryInvalidator implements Disposable {
   }
 
   /**
-   * Raises the watermark to the end of the WAL, for what no batch covers: schema changes, changes
-   * to paused tables, and those before this worker started.
+   * Raises the watermark to the end of the WAL, for changes that no batch covers: schema changes,
+   * changes to paused tables, and those before this worker started.
    */
   async raiseWatermark(): Promise<void> {
     const [row] = await this.#parts.database.rows<{ at: string }>(visibleEndQuery);

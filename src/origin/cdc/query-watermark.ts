@@ -33,7 +33,7 @@ export class QueryWatermark {
     this.#parts = parts;
   }
 
-  /** Resolves once nobody can read a lower watermark. */
+  /** Resolves once a lower watermark can no longer be read. */
   async raise(position: LogPosition): Promise<void> {
     if (position > this.#wanted) this.#wanted = position;
     while (!this.#isBlank && this.#covered < position) await this.renew();
