@@ -37,7 +37,7 @@ export async function inspect(
 ): Promise<OriginInspection> {
   const { cache, signal } = parts;
   const keys = await cache.admin.sampleKeys(namespace, sample, { signal });
-  // While the table is locked, one connection waits for it. Loads need the others.
+  // Load one key first, so that a table lock blocks one connection instead of the whole pool.
   if (keys[0] !== undefined) await loaded(parts, keys[0]);
   const waiting = keys.values();
   const wrongKeys: Uint8Array[] = [];

@@ -21,7 +21,7 @@ export type CheckOptions = {
   readonly isReadOnly?: boolean;
   /** Called with each skipped check and its reason, which is not a finding about the database. */
   readonly onRemark?: (text: string) => void;
-  /** The timeout for asking the cache which namespaces are written. */
+  /** The timeout for querying which namespaces are written. */
   readonly cacheTimeoutMs?: number;
 };
 
@@ -47,7 +47,7 @@ export async function checkOrigin(
   const tables = followedTables(settings);
   const areAllRead = settings.queries === "all";
   if (tables.length > 0 || areAllRead) {
-    // The trial would only fail while a server requirement is unmet.
+    // The replication test would only fail while a server requirement is unmet.
     const isPossible = !findings.some(({ isNeeded }) => isNeeded);
     if (isPossible) findings.push(...(await logFindings(parts)));
     const others = await queryFindings(database, settings);
@@ -65,7 +65,7 @@ export async function checkOrigin(
   return findings;
 }
 
-/** Tables to which the cache may write, although it has not confirmed this. */
+/** The notice for tables whose write test was skipped because the cache was unreachable. */
 function skippedCheckText({ tables }: OriginSettings, failure: string): string | undefined {
   const matching = tables.filter(({ mappings }) => {
     return mappings.some(({ key, follows }) => key !== undefined && follows);

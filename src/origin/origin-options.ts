@@ -1,5 +1,5 @@
-// The options of an origin worker (`holdfast origin`), checked and completed with defaults in one
-// place. A configuration file has the same fields.
+// The options of an origin worker (`holdfast origin`), with their validation and defaults. A
+// configuration file has the same fields.
 
 import * as z from "zod";
 import { unknownFieldName } from "../base/redaction.js";
@@ -178,7 +178,7 @@ const queriesSchema = z
     return queries.map((name) => qualifiedTableOf(name, context));
   });
 
-/** The name of a header without a value may be part of a password, so it stays out of the path. */
+/** The name of a header without a value may be part of a password, so errors omit it. */
 const headersSchema = z.looseObject({}).transform((headers, context) => {
   const invalid = Object.keys(headers).find((name) => typeof headers[name] !== "string");
   if (invalid === undefined) return headers as Record<string, string>;
@@ -189,7 +189,7 @@ const serviceSchema = z
   .strictObject({ url: z.string(), headers: headersSchema.nullish() })
   .transform((service, context): ServiceSettings => {
     const { url = "", authorization } = httpTargetOf(service.url) ?? {};
-    // The key must not choose the host.
+    // The key must not affect the host.
     if (!/^https?:\/\/[^/?#{}]+[/?][^{}]*\{key\}[^{}]*$/.test(url)) {
       return reject(
         context,
@@ -285,7 +285,7 @@ export function originSettings(options: OriginOptions): OriginSettings {
     replicas: fields.replicas ?? [],
     slot,
     name,
-    // This text identifies the slots of existing workers, so it has the tables as they were given.
+    // This text identifies the slots of existing workers, so it uses the tables verbatim.
     mapping: JSON.stringify(
       [publication, options.tables, ...(queries ? [queries] : [])],
       (field, value: unknown) => (field === "follow" ? unquotedBoolean(value) : value),
@@ -306,7 +306,7 @@ export function followedTables({
   return [...mapped, ...others.map((table) => ({ ...table, mappings: [] }))];
 }
 
-/** Whether a table has the given schema and name. */
+/** Creates a predicate that matches tables with this schema and name. */
 export function isAt({ schema, table }: QualifiedTable): (other: QualifiedTable) => boolean {
   return (other) => other.schema === schema && other.table === table;
 }

@@ -79,7 +79,7 @@ export type OriginReports = {
 
 type Databases = { readonly primary: Database; readonly replicas: readonly Database[] };
 
-/** Connections for queries about the log, so that loads never delay an invalidation. */
+/** Connections for replication queries, so that loads never delay an invalidation. */
 const followerConnections = 3;
 /** Retry delays. A standby worker polls quickly, since the active one may stop at any time. */
 const waitingMs = 500;
@@ -233,8 +233,8 @@ export class OriginWorker implements AsyncDisposable {
 
   #describe() {
     const { trouble, imports: _imports, ...status } = this.status();
-    // Without a worker that follows the log, or is about to, a write's outcome could be lost to the
-    // cache. A starting worker invalidates what was committed before.
+    // Accept writes only while some worker follows the WAL or is about to; otherwise the cache
+    // could miss a write's outcome. A starting worker invalidates earlier commits.
     const isFollowed = this.#feed !== undefined || this.#hasSlot || this.#state === "waiting";
     const { writesFor } = this.#tasks;
     const followed = writesFor.filter((name) => !this.#gap?.namespaces.includes(name));

@@ -3,7 +3,7 @@
 
 import type { Database } from "../postgres/database.js";
 
-/** Whether rows of the table may exist that the connection's user does not see. */
+/** Whether row-level security may hide rows of the table from the current role. */
 export async function hidesRows(
   database: Database,
   { schema, table }: { readonly schema: string; readonly table: string },
@@ -23,6 +23,5 @@ export async function hidesRows(
   return row?.hides ?? false;
 }
 
-/** The message for an operator. */
 export const hiddenRows =
   "row-level security may hide rows from the worker's role, so they would appear to be missing";

@@ -25,7 +25,7 @@ export function watchDescriptors(logger: Logger): () => void {
   return () => clearInterval(timer);
 }
 
-/** How many files and sockets this process may have open; undefined means unknown here. */
+/** The process's open file limit; undefined if the platform does not report it. */
 export function openFilesMax(): number | undefined {
   try {
     const line = /^Max open files +(\d+)/m.exec(readFileSync("/proc/self/limits", "latin1"));

@@ -35,7 +35,7 @@ export class DurableMark {
   }
 }
 
-/** The number in the contents of a mark's file, or 0 if they are torn. */
+/** Decodes a mark file's contents. Returns 0 if they are torn. */
 export function markIn(bytes: Uint8Array): number {
   if (bytes.length !== markBytes) return 0;
   const reader = new Reader(bytes);

@@ -21,7 +21,7 @@ const bounds = Array.from({ length: latencyBuckets }, (_, at) => at)
 /** The number of characters encoded per chunk. */
 const chunkLength = 64 * 1024;
 
-/** @param isShown whether the reader may see a row with these labels */
+/** @param isShown whether the caller is authorized to see a row with these labels */
 export async function exposition(
   families: Iterable<Family>,
   isShown: (labels: MetricLabels) => boolean,

@@ -2,7 +2,7 @@
 
 import { createServer } from "node:net";
 
-/** An address is taken. The message is one line for the user. */
+/** An address is already in use. The message is one line for the user. */
 export class AddressInUseError extends Error {
   override readonly name = "AddressInUseError";
 }

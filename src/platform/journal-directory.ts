@@ -1,6 +1,6 @@
-// Manages the write-ahead log's files in the folder `journal` of a data directory, which is created
-// on first use. Appends are synchronous, since they only reach the page cache; syncs and reads are
-// not.
+// Manages the write-ahead log's files in the `journal` subdirectory of a data directory, which is
+// created on first use. Appends are synchronous, since they only reach the page cache; syncs and
+// reads are not.
 
 import {
   close,
@@ -23,7 +23,7 @@ import { DurableMark, markIn } from "./durable-mark.js";
 import { SetAsideFolder } from "./set-aside-folder.js";
 import { syncPath } from "./sync-path.js";
 
-/** The journal leaves this much of the disk to the Raft log, without which the node would stop. */
+/** Disk space reserved for the Raft log; the node stops if that cannot be written. */
 const defaultReserveBytes = 8 * 1024 * 1024;
 /** The free space is measured again after this many appended bytes, or milliseconds. */
 const checkedBytes = 1024 * 1024;
@@ -138,7 +138,7 @@ export class JournalDirectory implements JournalFiles {
     this.#files.delete(file);
     const remove = async (): Promise<void> => {
       for (const path of this.#pathsOf(file)) await rm(path, { force: true });
-      // Otherwise a power failure could bring this file back without its successor.
+      // Otherwise a power failure could resurrect this file without its successor.
       await syncPath(this.#directory);
     };
     this.#removals = this.#removals.then(remove).catch(() => undefined);
@@ -193,7 +193,7 @@ export class JournalDirectory implements JournalFiles {
   }
 }
 
-/** A descriptor that is closed during a sync could be reused for another file. */
+/** Closes the file unless a sync is running, since the descriptor could be reused meanwhile. */
 function release({ descriptor, mark, syncs }: OpenFile): void {
   if (syncs > 0) return;
   close(descriptor, () => undefined);

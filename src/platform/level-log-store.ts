@@ -26,7 +26,7 @@ import { randomIdentity } from "./random-identity.js";
 import { changeFormat, markPath, readFormat } from "./store-format.js";
 import { renameDurably } from "./sync-path.js";
 
-/** The driver writes one batch at a time, so more waiting batches mean a bug. */
+/** The driver writes one batch at a time, so a longer queue indicates a bug. */
 const waitingBatchesMax = 64;
 
 const keys = {
@@ -49,7 +49,7 @@ export type OpenLogStore = {
   readonly store: LogStore;
   readonly stored: StoredLog;
   readonly storeId: StoreId;
-  /** Finishes the running writes and releases the directory. */
+  /** Waits for pending writes and releases the directory lock. */
   close(): Promise<void>;
 };
 
@@ -91,8 +91,8 @@ async function makeStore(directory: string): Promise<StoreId> {
 }
 
 /**
- * Checks that no other process uses the store. Changes nothing.
- * @throws {DataDirectoryError} when one does
+ * Checks that no other process uses the store, without modifying it.
+ * @throws {DataDirectoryError} when the store is locked
  */
 export async function requireUnlocked(directory: string): Promise<void> {
   if (hasLevelFiles(levelPath(directory))) await refuseWhenLocked(directory);
@@ -339,7 +339,7 @@ async function readStoreId(database: Database, directory: string): Promise<Store
   return id;
 }
 
-/** A crash can happen between the creation of the database and its first batch. */
+/** Completes a store whose creation was interrupted before its first batch. */
 async function finishFormat(database: Database, directory: string): Promise<Uint8Array> {
   const present = await database.keys({ limit: 1 }).all();
   if (present.length > 0) throw corrupt(directory, "it has data but no store ID");

@@ -1,6 +1,6 @@
 // Writes log lines to a file or standard output without blocking the event loop. If the log cannot
-// be written, lines are lost but the node continues. (The destination of the logging library would
-// repeat a failed write forever while the process ends.)
+// be written, lines are lost but the node continues. (pino's own destination would retry a failed
+// write forever at exit.)
 
 import { type BigIntStats, close, fstat, open, stat, write, writeSync } from "node:fs";
 import { performance } from "node:perf_hooks";
@@ -15,13 +15,13 @@ export type LogSinkOptions = {
   readonly onRecovered: (lines: number, reason: string) => void;
   /** Called once when the file at the path cannot be opened, so that the old one stays in use. */
   readonly onStuck?: (reason: string) => void;
-  /** Characters that may wait for a slow disk or reader. Default: 4 Mi. */
+  /** The queue limit in characters, for a slow disk or reader. Default: 4 Mi. */
   readonly queueMax?: number;
 };
 
-/** Characters written at once. */
+/** The batch size of a write, in characters. */
 const writeMax = 64 * 1024;
-/** Milliseconds until a full pipe is tried again. */
+/** The retry delay when the pipe is full. */
 const fullPipePauseMs = 50;
 /**
  * Milliseconds between checks that the file still exists, while there is something to write.
@@ -116,7 +116,7 @@ export class LogSink {
         open(file, "a", (error, fd) => {
           if (error === null) {
             this.#fd = fd;
-            // Late lines that cannot be written are lost, as others are.
+            // Ignore close errors: at worst, the last lines are lost.
             close(before, () => undefined);
           } else if (!this.#isStuck) this.#options.onStuck?.(error.message);
           this.#isStuck = error !== null;

@@ -64,7 +64,7 @@ export class PrometheusMetrics implements Metrics {
   }
 
   /**
-   * Replaces all rows of a metric. Rows that are no longer given disappear.
+   * Replaces all rows of a metric. Omitted rows are removed.
    * @param kind a counter's values are totals that were counted elsewhere
    */
   show(

@@ -19,7 +19,7 @@ export class SetAsideFolder {
     void this.#refresh();
   }
 
-  /** Files that do not exist are skipped. It can be repeated after a crash. */
+  /** Skips missing files. Idempotent, so it can be repeated after a crash. */
   async add(paths: readonly string[], name: string): Promise<void> {
     const folder = join(this.#root, name);
     await mkdir(folder, { recursive: true, mode: 0o700 });

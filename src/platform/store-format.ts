@@ -40,8 +40,8 @@ export function readFormat(directory: string): ClusterVersion {
 }
 
 /**
- * Records another version. The durable mark is empty afterwards: it may be behind, never ahead. The
- * process may end or the disk be full after each step, and the directory can still be opened.
+ * Records a new version and resets the durable mark, which may lag but never lead. The directory
+ * stays readable if a crash or a full disk interrupts any step.
  */
 export function changeFormat(directory: string, version: ClusterVersion): void {
   const folder = join(directory, "durable-mark");

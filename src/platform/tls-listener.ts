@@ -19,7 +19,7 @@ export type TlsListenerOptions = {
 
 /** The handshake timeout. */
 const handshakeMsMax = 5000;
-/** The first byte of every TLS connection. No plain protocol of ours begins with it. */
+/** The first byte of every TLS connection. No supported plaintext protocol begins with it. */
 const handshakeByte = 0x16;
 
 /** Adds TLS to servers' connections. */

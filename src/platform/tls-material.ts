@@ -60,7 +60,7 @@ export class TlsMaterial implements Disposable {
     this.#loaded = loaded;
   }
 
-  /** @throws {TlsFileError} when a file is missing, malformed, or does not fit the others */
+  /** @throws {TlsFileError} when a file is missing, malformed, or does not match the others */
   static async open(paths: TlsPaths): Promise<TlsMaterial> {
     return new TlsMaterial(paths, await load(paths));
   }
@@ -73,7 +73,7 @@ export class TlsMaterial implements Disposable {
     return this.#loaded.context;
   }
 
-  /** The certificate's subject. */
+  /** The node or user that the certificate identifies. */
   get name(): CertifiedName | undefined {
     return this.#loaded.name;
   }
@@ -113,7 +113,7 @@ export class TlsMaterial implements Disposable {
         }
         this.#problem = "";
       } catch (error) {
-        // The files may have been replaced only in part so far.
+        // Only some of the files may have been replaced so far.
         const why = String(error);
         if (why !== this.#problem) logger.warn("certificate reload failed", { why });
         this.#problem = why;

@@ -37,13 +37,15 @@ export type JournalFiles = {
    * A length that the file is known to have had on disk; 0 means unknown. It is stored elsewhere.
    */
   syncedBytes(file: number, done: (bytes: number) => void): void;
-  /** Keeps closed files in a folder of this name, where they outlast `remove` and a power cut. */
+  /**
+   * Preserves closed files durably in a folder of this name, where `remove` does not affect them.
+   */
   setAside(
     files: readonly number[],
     name: string,
     done: (error: StoreError | undefined) => void,
   ): void;
-  /** The folders of `setAside`, as of a moment ago. */
+  /** The folders created by `setAside`. The list may be slightly stale. */
   listSetAside(): readonly SetAsideJournal[];
   /** The approximate free space. Cheap to call. */
   freeBytes(): number;

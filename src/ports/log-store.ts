@@ -3,7 +3,7 @@
 
 import type { ClusterVersion } from "../model/cluster-version.js";
 
-/** Why a store operation failed. The node must stop, since its promises depend on the disk. */
+/** Why a store operation failed. The node must stop, since Raft's safety depends on the disk. */
 export type StoreError = { readonly message: string };
 
 /** One log entry as bytes, which include their own checksum. */

@@ -27,7 +27,7 @@ export type PeerFacts = {
   readonly address?: string;
 };
 
-/** A process that connects here, as it describes itself. */
+/** A connecting process, as described by its handshake. */
 export type PeerProcess = {
   readonly node: NodeId;
   /** Empty means an earlier release. */
@@ -57,12 +57,12 @@ export type PeerTransport = {
   onMessage(handler: (from: NodeId, message: PeerMessage, process: string) => void): void;
   /**
    * Sets the listener for losses: calls or responses that were accepted for a peer may not arrive,
-   * or a connection to it has ended. The sender of a lost one is always notified, never within
+   * or a connection to it has ended. The sender of a lost message is always notified, never within
    * `send`.
    */
   onLoss(listener: (peer: NodeId) => void): void;
   /**
-   * Sets a node's present addresses ("host:port"), the likeliest first. They replace the earlier
+   * Sets a node's current addresses ("host:port"), the likeliest first. They replace the earlier
    * ones. The others are tried in turn while the node does not respond.
    */
   setAddress(node: NodeId, ...addresses: readonly string[]): void;

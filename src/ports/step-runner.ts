@@ -5,7 +5,7 @@ export type StepRun = {
   readonly job: Uint8Array;
   /** Serves a read of the job, on the node's own thread. */
   fetch(request: Uint8Array): Uint8Array;
-  /** Called once in a later turn, unless the run is cancelled. An error = the thread has failed. */
+  /** Called once in a later turn, unless the run is cancelled. An error means the thread failed. */
   done(outcome: Uint8Array | Error): void;
 };
 

@@ -114,7 +114,7 @@ export class Database implements AsyncDisposable {
   }
 
   /**
-   * Identifies a standby's present run; undefined on a primary. Crash recovery keeps the start
+   * Identifies a standby's current run; undefined on a primary. Crash recovery keeps the start
    * time, but resets the statistics.
    */
   async standbyRun(): Promise<string | undefined> {
@@ -137,7 +137,7 @@ export class Database implements AsyncDisposable {
 
   /**
    * Finds the first existing slot among these names, or else the most advanced slot of its lineage.
-   * @param own the name of temporary slots that workers use themselves
+   * @param own the name of the workers' temporary slot, which is skipped
    */
   async slot(names: readonly string[], line: string, own: string): Promise<ListedSlot | undefined> {
     const [row] = await this.rows<{
@@ -202,7 +202,7 @@ export class Database implements AsyncDisposable {
     });
   }
 
-  /** Gives a temporary slot another name, under which it outlives its connection. */
+  /** Copies a temporary slot to a persistent one with the given name. */
   async keepSlot(temporary: string, name: string): Promise<void> {
     await this.rows("SELECT pg_copy_logical_replication_slot($1, $2, false)", [temporary, name]);
   }
@@ -231,7 +231,7 @@ export class Database implements AsyncDisposable {
     return `process ${pid}, ${source.trim()}${state === null ? "" : `, ${state}`}`;
   }
 
-  /** Unused slots of other histories. */
+  /** Lists this database's inactive persistent slots with a prefix, except the current one. */
   async unusedSlots(family: string, present: string): Promise<readonly string[]> {
     const rows = await this.rows<{ name: string }>(
       `SELECT slot_name AS name FROM pg_replication_slots
@@ -244,7 +244,7 @@ export class Database implements AsyncDisposable {
 
   /**
    * Runs `work` in a transaction, and rolls it back if `work` fails.
-   * @param commitError makes the error for a commit that failed
+   * @param commitError maps the error of a failed commit
    * @param signal cancels the work's statements, except a commit, whose outcome would be unknown
    */
   transaction<Result>(
@@ -314,7 +314,7 @@ export class Database implements AsyncDisposable {
     }
   }
 
-  /** Never rejects: the server's own limit ends the statement, too. */
+  /** Never rejects: on failure, the server's statement timeout still applies. */
   #stop(client: PoolClient, how: "pg_cancel_backend" | "pg_terminate_backend"): Promise<unknown> {
     const { processID } = client as { readonly processID?: number | null };
     // Behind a pooler, this process id may belong to any other connection.

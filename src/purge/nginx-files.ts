@@ -16,7 +16,7 @@ const tickMs = 50;
 const depthMax = 4;
 
 type Folder = {
-  /** When it was read, by the file system's clock. */
+  /** Its modification time when last read; NaN forces another read. */
   readonly changedAt: number;
   readonly files: ReadonlyMap<string, Page>;
   readonly folders: readonly string[];
@@ -72,13 +72,13 @@ export class NginxFiles implements PurgeTarget {
     const entries = await readdir(path, { withFileTypes: true });
     const folders = entries.filter((one) => one.isDirectory()).map(({ name }) => name);
     const files = new Map<string, Page>();
-    // Files that nginx still writes have longer names.
+    // Files that nginx is still writing have longer names.
     const pages = entries.filter((one) => one.isFile() && /^[0-9a-f]{32}$/.test(one.name));
     await each(pages, async ({ name }) => {
       const page = await pageOf(join(path, name), cached?.files.get(name));
       if (page !== undefined) files.set(name, page);
     });
-    // A change within the same tick of the clock would not show.
+    // A change within the same tick of the clock would go undetected.
     const isSettled = Date.now() - mtimeMs > tickMs;
     const folder = { changedAt: isSettled ? mtimeMs : Number.NaN, files, folders };
     this.#folders.set(path, folder);
@@ -86,7 +86,7 @@ export class NginxFiles implements PurgeTarget {
   }
 }
 
-/** Returns undefined if the file has gone meanwhile. */
+/** Returns undefined if the file no longer exists. */
 async function pageOf(path: string, cached: Page | undefined): Promise<Page | undefined> {
   const file = await open(path).catch((error: NodeJS.ErrnoException) => {
     if (error.code === "ENOENT") return undefined;

@@ -23,20 +23,20 @@ export type TargetOptions = {
   readonly by?: "bans" | "xkey" | undefined;
   /** The folder of nginx's `proxy_cache_path`. */
   readonly nginx?: string | undefined;
-  /** The id of a service at Fastly, and whether pages become stale instead of being removed. */
+  /** A Fastly service id, and whether to use soft purges, which only mark pages stale. */
   readonly fastly?: string | undefined;
   readonly soft?: boolean | undefined;
   /** A Cloudflare zone id, and the requests per second that its plan allows (default 5). */
   readonly cloudflare?: string | undefined;
   readonly per_second?: number | undefined;
-  /** For Fastly and Cloudflare. */
+  /** The API token for Fastly or Cloudflare. */
   readonly token?: string | undefined;
   /** The API's URL. Defaults to the provider's documented endpoint. */
   readonly api?: string | undefined;
 };
 
 export type PurgeOptions = WorkerOptions & {
-  /** The namespaces whose invalidations count. Default: all. */
+  /** The namespaces whose invalidations trigger purges. Default: all. */
   readonly namespaces?: readonly string[] | undefined;
   readonly purge: readonly TargetOptions[];
   /** The name in receipts and traces. Default: `purge`. */

@@ -28,7 +28,7 @@ export type QueueReports = {
 };
 
 type Entry = {
-  /** Increases along the queue. A key that is added again keeps its place. */
+  /** The position in the queue. A key that is added again keeps its position. */
   readonly ticket: number;
   readonly needsRepeat: boolean;
 };

@@ -7,7 +7,7 @@ export type RequestRate = { readonly perSecond: number; readonly burst: number }
 
 /** A CDN or reverse proxy. */
 export type PurgeTarget = {
-  /** For the log and the state file. */
+  /** Identifies the target in the log and the state file. */
   readonly name: string;
   /** The maximum number of tags in one request. */
   readonly tagsMax: number;
@@ -65,7 +65,7 @@ async function send(target: HttpTarget, request: Request, signal: AbortSignal): 
   throw new PurgeError(`HTTP ${response.status}: ${excerpt}`, delayMs);
 }
 
-/** The time until an exhausted quota is reset; 0 if the headers name none. */
+/** The time until an exhausted quota is reset; 0 if the headers do not report one. */
 function quotaResetMsOf(headers: Headers): number {
   if (headers.get("fastly-ratelimit-remaining") === "0") {
     return Math.max(0, Number(headers.get("fastly-ratelimit-reset")) * 1000 - Date.now() || 0);
@@ -82,8 +82,8 @@ function quotaResetMsOf(headers: Headers): number {
 const headerLengthMax = 6000;
 
 /**
- * Varnish, whose VCL takes `PURGE` with the keys in `xkey-purge` (vmod xkey), or `BAN` with a
- * pattern in `x-ban` that is compared with `Surrogate-Key`.
+ * Purges Varnish, whose VCL must accept `PURGE` with the keys in `xkey-purge` (vmod xkey), or `BAN`
+ * with a pattern in `x-ban` that is compared with `Surrogate-Key`.
  */
 export function varnish(target: HttpTarget, way: "bans" | "xkey"): PurgeTarget {
   const request = (
@@ -114,7 +114,7 @@ function splitForHeader(keys: readonly string[]): string[][] {
   let left = 0;
   for (const key of keys) {
     const last = lists.at(-1);
-    // Each character may have to be quoted.
+    // Each character may have to be escaped.
     if (last === undefined || left < 2 * key.length) {
       lists.push([key]);
       left = headerLengthMax - 2 * key.length;

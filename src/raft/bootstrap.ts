@@ -14,13 +14,13 @@ export const bootstrapRequest = struct({
 });
 export type BootstrapRequest = ValueOf<typeof bootstrapRequest>;
 
-/** A node's response to another that wants to bootstrap the group. */
+/** A node's response to a bootstrap request. */
 export const bootstrapStatus = union({
   /** The node has no group yet, and is configured to bootstrap one with these names. */
   new: struct({ self: groupMember, names: list(nodeName) }),
   /** The node has agreed to bootstrap with these voters. The agreement is durable and final. */
   agreed: struct({ voters: list(groupMember) }),
-  /** It belongs to a group with these voters. Only for peers that send an empty request. */
+  /** The node belongs to a group with these voters. Only for peers that send an empty request. */
   member: struct({ voters: list(groupMember) }),
   /** The node belongs to this cluster, which lists the requester at the given address, if any. */
   cluster: struct({ id: text(), voters: list(groupMember), address: text() }),
@@ -37,7 +37,7 @@ export function forEarlierRelease(status: BootstrapStatus): BootstrapStatus {
   return status.kind === "anew" ? { kind: "new", self: status.self, names: status.names } : status;
 }
 
-/** The next step. */
+/** The next bootstrap action. */
 export type BootstrapStep =
   /** Persist the agreement to bootstrap with these voters, then call `agreed`. */
   | { readonly kind: "agree"; readonly voters: readonly GroupMember[] }
@@ -71,7 +71,7 @@ export class ClusterBootstrap {
   readonly #names: readonly NodeId[];
   /** The last response of each other initial voter. */
   readonly #statuses = new Map<NodeId, BootstrapStatus>();
-  /** The value of `known` when each request was sent. */
+  /** The value of `members` when each request was sent. */
   readonly #knownAtRequest = new Map<NodeId, readonly GroupMember[]>();
   /**
    * The peers that each other initial voter has reached; undefined if its release does not report
@@ -113,7 +113,7 @@ export class ClusterBootstrap {
       : { kind: "anew", ...status, gone: this.#gone };
   }
 
-  /** Initial voters whose disks are gone. */
+  /** Initial voters whose disks are lost. */
   get gone(): readonly GroupMember[] {
     return this.#gone;
   }
@@ -142,7 +142,7 @@ export class ClusterBootstrap {
 
   /**
    * Records another node's response, replacing its earlier one.
-   * @param knew the value of `known` when the request was sent, since a response may be late
+   * @param knew the value of `members` when the request was sent, since a response may be late
    */
   receive(from: NodeId, status: BootstrapStatus, knew: readonly GroupMember[] = []): void {
     this.#statuses.set(from, status);
@@ -201,7 +201,7 @@ export class ClusterBootstrap {
     return haveAgreed ? { kind: "begin", voters } : undefined;
   }
 
-  /** The reason why it waits, as text for operators. */
+  /** Describes what bootstrap is waiting for, for operators. */
   waitsFor(): string {
     const missing = this.others.flatMap((name) => this.#blocker(name) ?? []);
     return missing.length === 0 ? "the others to agree" : missing.join("; ");
@@ -345,7 +345,7 @@ export class ClusterBootstrap {
   }
 }
 
-/** The status of an initial voter that has agreed to nothing. */
+/** Returns the status only if the voter has not agreed to a membership yet. */
 function freshOf(status: BootstrapStatus | undefined) {
   if (status?.kind === "anew") return status;
   return status?.kind === "new" ? { ...status, gone: [] as readonly GroupMember[] } : undefined;

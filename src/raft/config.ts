@@ -8,14 +8,14 @@ const mib = 1024 * kib;
 
 /** Timing in milliseconds, sizes in bytes. Equal on all nodes of a cluster. */
 export type RaftConfig = {
-  /** Interval of a leader's heartbeats; it is longer while nothing happens. Default: 75. */
+  /** Interval of a leader's heartbeats; it is longer while idle. Default: 75. */
   readonly heartbeatMs: Duration;
   /** The heartbeat interval while idle. Default: a third longer. */
   readonly restMs?: Duration | undefined;
   /**
-   * Range of the election timeout; each term draws a new one. Default: [300, 600]. For the minimum
-   * after contact with a leader, a node denies votes (R5). A leader that has not heard from a
-   * majority for the maximum steps down.
+   * The range of the election timeout, randomized for each term. Default: [300, 600]. A node denies
+   * votes for the minimum timeout after leader contact (R5). A leader steps down after the maximum
+   * timeout without quorum contact.
    */
   readonly electionTimeoutMs: readonly [min: Duration, max: Duration];
   /** Unacknowledged appends with entries, per follower. Default: 64. */
@@ -78,7 +78,7 @@ export function idleTimingFor(leaseMs: Duration, isMultiRegion: boolean): RaftTi
 }
 
 /**
- * Keeps elections shorter than a lease. From one second on, the defaults are used, unless the
+ * Keeps elections shorter than a lease. Leases of one second or more use the defaults, unless the
  * voters are in regions far from each other: then elections take their full fraction of the lease.
  */
 export function timingForLease(leaseMs: Duration, isMultiRegion = false): RaftTiming {

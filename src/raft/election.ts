@@ -16,7 +16,7 @@ import type { Candidacy, RaftState } from "./raft-state.js";
  */
 const timeoutFactors = [1, 2, 8, 16] as const;
 
-/** After the election timeout, checks whether this node could win an election. */
+/** After the election timeout, starts a pre-vote to check whether this node could win. */
 export function startPreVote(state: RaftState): void {
   // A learner cannot campaign either, but it must stop reporting an unresponsive leader.
   state.leader = undefined;

@@ -20,7 +20,7 @@ export function onAppend(state: RaftState, message: MessageOf<"append">): void {
   if (!agrees) {
     const hintIndex = state.log.lastNotAbove({ index: prevIndex, term: prevTerm });
     const hintTerm = state.log.termAt(hintIndex) ?? prevTerm;
-    // A refusal promises nothing, so it may be sent before anything is durable.
+    // A rejection makes no durability guarantee, so it may be sent before anything is durable.
     state.send(message.from, { kind: "appendRejected", prevIndex, hintIndex, hintTerm });
     return;
   }
@@ -48,7 +48,7 @@ export function onHeartbeat(state: RaftState, message: MessageOf<"heartbeat">): 
 }
 
 /**
- * The leader believes that this node has more entries than its log holds: its disk is an older
+ * The leader has recorded more entries for this node than its log holds: its disk is an older
  * backup, or another node responded under its id. It reports where its log ends, to get the rest.
  */
 function reportMissingEntries(state: RaftState, message: MessageOf<"heartbeat">): void {

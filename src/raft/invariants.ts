@@ -21,7 +21,7 @@ function checkNode(state: RaftState): void {
   assert(runs === (state.candidacy !== undefined), "a candidate, and only it, counts votes");
 }
 
-/** I5 over one step, O(1): term, vote, commit and applied never go back. */
+/** I5 over one step, O(1): term, vote, commit and applied never regress. */
 export class StepGuard {
   #term: Term;
   #votedFor: NodeId | undefined;

@@ -150,8 +150,8 @@ export function onAppendAccepted(
 }
 
 /**
- * Handles a rejected append: probes where the logs may agree, skipping whole terms (§5.3). If it
- * lost entries that it had acknowledged, it gets them again. Earlier acknowledgements still count.
+ * Handles a rejected append: probes where the logs may agree, skipping whole terms (§5.3).
+ * Acknowledged entries that the follower lost are resent. Earlier acknowledgements still count.
  */
 export function onAppendRejected(
   state: RaftState,
@@ -227,7 +227,7 @@ export function discountPause(state: RaftState, leadership: RaftLeadership): voi
   leadership.quorumCheckFrom = later(leadership.quorumCheckFrom, state.now);
 }
 
-/** Tells the chosen successor to campaign once it has the whole log. */
+/** Sends TimeoutNow to the transferee once it has caught up. */
 function continueTransfer(state: RaftState, leadership: RaftLeadership): void {
   const { transfer } = leadership;
   if (transfer === undefined || transfer.isAnnounced) return;
@@ -238,7 +238,7 @@ function continueTransfer(state: RaftState, leadership: RaftLeadership): void {
   state.send(transfer.to, { kind: "timeoutNow" });
 }
 
-/** Sends the heartbeats of a new read round; false when no reads wait. */
+/** Sends the heartbeats of a new read round; returns false if no reads are pending. */
 function beginReadRound(state: RaftState, leadership: RaftLeadership): boolean {
   let began = false;
   // Loops because a single voter confirms each round at once, without any response.

@@ -10,7 +10,7 @@ const counterMax = 2 ** 52;
 export const index = within<LogIndex>(0, counterMax);
 export const term = within<Term>(0, counterMax);
 
-/** Immutable. */
+/** An immutable log entry. */
 const entry = struct({
   index,
   /** The term of the leader that created it. */
@@ -22,7 +22,7 @@ const entry = struct({
 });
 export type LogEntry = ValueOf<typeof entry>;
 
-/** A value after its CRC-32C (R7). */
+/** Prefixes an encoded value with its CRC-32C (R7). */
 export function checksummed<T>(shape: Shape<T>, what: string): Shape<T> {
   const { encode, decode } = message(shape);
   return {
@@ -43,10 +43,10 @@ export function checksummed<T>(shape: Shape<T>, what: string): Shape<T> {
 /** An entry on disk and in messages. */
 export const storedEntry = checksummed(entry, "entry");
 
-/** The bytes that an entry counts for in the limits, besides its data. */
+/** The per-entry overhead that counts towards the size limits. */
 export const entryOverheadBytes = 32;
 
-/** The bytes that an entry counts for in the limits. */
+/** An entry's size as counted towards the size limits. */
 export function entryBytes(entry: LogEntry): number {
   return entry.data.length + entryOverheadBytes;
 }

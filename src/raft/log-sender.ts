@@ -48,7 +48,9 @@ function feed(state: RaftState, progress: PeerProgress): void {
   else sendCommit(state, progress);
 }
 
-/** Sends an append with as many entries as fit. False when it must wait, or a snapshot is due. */
+/**
+ * Sends an append with as many entries as fit. Returns false if it must wait, or a snapshot is due.
+ */
 function sendAppend(state: RaftState, progress: PeerProgress): boolean {
   const { log, config } = state;
   const prevIndex = logIndex(progress.next - 1);

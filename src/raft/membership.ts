@@ -15,7 +15,7 @@ export const membership = struct({
   voters: list(groupMember),
   /** The voters being replaced. While present, both halves must agree. */
   votersOutgoing: omittable(optional(list(groupMember)), undefined),
-  /** Learners receive the log, but never count. */
+  /** Learners receive the log, but never count towards a quorum. */
   learners: list(groupMember),
 });
 export type Membership = ValueOf<typeof membership>;
@@ -89,7 +89,7 @@ export function changed(membership: Membership, change: MembershipChange): Membe
   }
 }
 
-/** The joint configuration towards these voters, who must be members already. */
+/** The joint configuration for a change to these voters, which must already be members. */
 function joint(membership: Membership, ids: readonly NodeId[]): Membership | undefined {
   const members = allMembers(membership);
   const voters = [...new Set(ids)].flatMap((id) => members.find((one) => one.id === id) ?? []);

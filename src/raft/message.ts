@@ -30,7 +30,7 @@ export const raftMessage = union({
   vote: struct({
     ...envelope,
     preVote: flag,
-    /** The leader asked for this election, so R5 does not apply. */
+    /** The election is part of a leadership transfer, so R5 does not apply. */
     transfer: flag,
     lastIndex: index,
     lastTerm: term,

@@ -14,9 +14,9 @@ export type FlowState = "probe" | "replicate" | "snapshot";
 type Inflight = { readonly lastIndex: LogIndex; readonly bytes: number };
 
 /**
- * One follower as its leader sees it. `probe` sends one append and waits, `replicate` pipelines
- * appends, and `snapshot` sends chunks but no appends.
- * Invariant: `match < next`; `countedMatch` never falls.
+ * One follower's replication progress. `probe` sends one append and waits, `replicate` pipelines
+ * appends, and `snapshot` sends chunks but no appends. Invariant: `match < next`; `countedMatch`
+ * never decreases.
  */
 export class PeerProgress {
   member: GroupMember;

@@ -8,7 +8,7 @@ import { entryBytes, entryOverheadBytes, type LogEntry } from "./log-entry.js";
 import { changed, encodeMembership, type MembershipChange } from "./membership.js";
 import type { RaftState } from "./raft-state.js";
 
-/** Why a proposal was refused. Nothing of it is in the log. */
+/** Why a proposal was refused. Nothing was appended. */
 export type RefusedReason =
   /** Retry at the leader. */
   | "NOT_LEADER"

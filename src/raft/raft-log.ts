@@ -1,5 +1,5 @@
-// The Raft log since the last compaction, in memory, and how much of it is durable. It knows
-// nothing of roles. follower.ts decides (and asserts) what may be truncated.
+// The Raft log since the last compaction, in memory, and how much of it is durable. It is
+// independent of the node's role. follower.ts decides (and asserts) what may be truncated.
 
 import { assert } from "../base/assert.js";
 import { bytesEqual } from "../base/bytes.js";
@@ -18,16 +18,16 @@ export type Unpersisted = {
 
 /**
  * The log in memory. Invariant: entries are contiguous from `purged.index + 1`; terms never
- * decrease; `durable ≤ handed ≤ lastIndex`, except for a log just reset to a snapshot that is not
- * durable yet.
+ * decrease; `durable ≤ persisting ≤ lastIndex`, except for a log just reset to a snapshot that is
+ * not durable yet.
  */
 export class RaftLog {
   #purged: EntryId;
   #entries: LogEntry[] = [];
   #durable: LogIndex;
-  /** The last index handed out to be persisted. */
+  /** The last index passed to the driver for persistence. */
   #persisting: LogIndex;
-  /** Stored entries, or ones handed out, from this index on are no longer in the log. */
+  /** The pending truncation: stored or in-flight entries from this index on must be removed. */
   #truncatedFrom: LogIndex | undefined;
 
   /** A log whose entries are all durable. */
@@ -51,7 +51,7 @@ export class RaftLog {
     return this.#entries[this.#entries.length - 1]?.term ?? this.#purged.term;
   }
 
-  /** Everything up to this index is durable on this node, as it is in this log. */
+  /** The stored log matches this log up to this index. */
   get durableIndex(): LogIndex {
     return this.#durable;
   }
@@ -175,7 +175,7 @@ export class RaftLog {
     return { truncateFrom, entries };
   }
 
-  /** Everything handed out is durable, except what was truncated since. */
+  /** Marks the last batch durable, except for entries truncated since. */
   persisted(): void {
     this.#durable = this.#persisting;
   }

@@ -24,7 +24,7 @@ import { SnapshotAssembly } from "./snapshot-transfer.js";
 
 export type Candidacy = {
   readonly preVote: boolean;
-  /** The leader asked for this election. */
+  /** The election is part of a leadership transfer. */
   readonly transfer: boolean;
   readonly votes: Map<NodeId, boolean>;
 };
@@ -38,13 +38,16 @@ export type LeadershipTransfer = {
 
 /** The state that only a leader has. */
 export type RaftLeadership = {
-  /** The index of this term's first entry. Until it is committed, nothing is read or changed. */
+  /**
+   * The index of this term's first entry. Until it is committed, reads and membership changes must
+   * wait.
+   */
   readonly noopIndex: LogIndex;
   readonly progress: Map<NodeId, PeerProgress>;
   readonly reads: ReadRounds;
   /** Bytes of the entries beyond the commit index. */
   uncommittedBytes: number;
-  /** When everyone was last sent a heartbeat, periodic or for a ReadIndex round. */
+  /** When the followers were last sent a heartbeat, periodic or for a ReadIndex round. */
   heartbeatsSentAt: Instant;
   /** When to repeat messages that may be lost: a transfer request, a snapshot's chunks. */
   retryDueAt: Instant;
@@ -108,7 +111,7 @@ export class RaftState {
   electionTimeout = 0;
   electionDeadline: Instant;
   leaderContactAt: Instant = longAgo;
-  /** When a node that this one could elect last asked for its vote. */
+  /** When an electable candidate last requested this node's vote. */
   requestedAt: Instant = longAgo;
 
   messages: RaftMessage[] = [];
@@ -152,7 +155,7 @@ export class RaftState {
   }
 
   /**
-   * Whether this node lacks entries that the leader counts on ⚑. Until it has them again, its vote
+   * Whether this node lacks entries that it had acknowledged ⚑. Until it has them again, its vote
    * could elect a leader without them.
    */
   get hasLostEntries(): boolean {
@@ -250,13 +253,13 @@ export class RaftState {
     this.memberships.append(entry.index, decodeMembership(entry.data));
   }
 
-  /** Queues a message that promises nothing durable. */
+  /** Queues a message that does not depend on durable state. */
   send(to: NodeId, body: MessageBody, term = this.term): void {
     const { id: from, storeId: fromStoreId } = this.self;
     this.messages.push({ from, fromStoreId, to, term, ...body });
   }
 
-  /** Queues a message that must not leave before the next batch is durable (R1). */
+  /** Queues a message that must not be sent before the next batch is durable (R1). */
   sendAfterPersist(to: NodeId, body: MessageBody, term = this.term): void {
     const { id: from, storeId: fromStoreId } = this.self;
     this.messagesAfterPersist.push({ from, fromStoreId, to, term, ...body });

@@ -91,7 +91,7 @@ export class Raft {
     return earlier(electionDeadline, after(lastTickAt, (2 / 3) * config.electionTimeoutMs[0]));
   }
 
-  /** Handles deadlines. Call this every 25 ms, or while nothing happens at `dueAt`. */
+  /** Handles deadlines. Call this every 25 ms, or at `dueAt` while idle. */
   tick(now: Instant): void {
     const state = this.#state;
     state.observe(now);
@@ -140,8 +140,8 @@ export class Raft {
   }
 
   /**
-   * Asks for an index at which a linearizable read is safe. The response comes in `readStates`,
-   * with the caller's token. False when this node is not the leader, or too many requests wait.
+   * Requests an index at which a linearizable read is safe. The result arrives in `readStates` with
+   * the caller's token. Returns false if this node is not the leader or the queue is full.
    */
   readIndex(token: number): boolean {
     const { leadership, config } = this.#state;
@@ -152,10 +152,9 @@ export class Raft {
   }
 
   /**
-   * A read index for a member that was in this leader's term when it asked. Until then it had not
-   * helped to elect another leader. If it and this node are a majority, no other node had been
-   * elected, and no others need to respond: returns the index. If the result is undefined, use
-   * `readIndex`.
+   * Returns a read index without a heartbeat round, if the requester and this leader form a quorum.
+   * A requester still in this term had not voted for another leader, so none had been elected when
+   * it sent the request. If the result is undefined, use `readIndex`.
    */
   readIndexFor(requester: GroupMember, inTerm: Term): LogIndex | undefined {
     const { leadership, term, commitIndex, memberships, self } = this.#state;
@@ -169,7 +168,7 @@ export class Raft {
 
   /**
    * Starts to transfer leadership to a voter. Until it ends, or fails after the longest election
-   * timeout, proposals are refused. False when it cannot start.
+   * timeout, proposals are refused. Returns false if it cannot start.
    */
   transferLeadership(to: NodeId, now: Instant): boolean {
     const state = this.#state;
@@ -177,7 +176,7 @@ export class Raft {
     return state.leadership !== undefined && startTransfer(state, state.leadership, to);
   }
 
-  /** The work that is due now. undefined when there is none, or while a Ready is outstanding. */
+  /** Returns the pending work, or undefined if there is none or a Ready is outstanding. */
   ready(): Ready | undefined {
     if (this.#outstanding !== undefined) return undefined;
     const state = this.#state;
@@ -223,7 +222,7 @@ export class Raft {
   }
 
   /**
-   * Messages that may leave although a Ready is outstanding, since they do not depend on its batch.
+   * Messages that may be sent while a Ready is outstanding, since they do not depend on its batch.
    * Call this when the disk is slow, because heartbeats would otherwise wait for it.
    */
   takeMessages(): readonly RaftMessage[] {
@@ -265,9 +264,9 @@ export class Raft {
   }
 
   /**
-   * The snapshot is durable. Keeps it for slow followers, and purges the log up to `upTo`, which is
-   * at most the snapshot's index (R6). Purge less, so that a follower slightly behind needs no
-   * snapshot. Ignored when a newer snapshot is known.
+   * Call this once the snapshot is durable. Retains it for slow followers, and purges the log up to
+   * `upTo`, which is at most the snapshot's index (R6). Purge less, so that a follower slightly
+   * behind needs no snapshot. Ignored when a newer snapshot is known.
    */
   compact(upTo: LogIndex, snapshot: Snapshot): void {
     const state = this.#state;
@@ -289,7 +288,7 @@ export class Raft {
     return raftStatusOf(this.#state);
   }
 
-  /** Whether this node's disk has lost entries that the leader counts on. It does not vote then. */
+  /** Whether this node's disk has lost acknowledged entries. If so, it does not vote. */
   get hasLostEntries(): boolean {
     return this.#state.hasLostEntries;
   }
@@ -299,10 +298,10 @@ export class Raft {
     return this.#state.memberships.current;
   }
 
-  /** The newest membership that no later leader can lack, as far as this node knows. */
+  /** The newest membership that this node knows to be committed. */
   committedMembership(): Membership {
     const { memberships, commitIndex, installing } = this.#state;
-    // Everything in a leader's snapshot is committed, and nothing before is known any more.
+    // A leader's snapshot is fully committed, and earlier memberships have been discarded.
     return memberships.at(installing?.meta.lastIndex ?? commitIndex);
   }
 

@@ -1,6 +1,6 @@
 // Linearizable reads with ReadIndex (Ongaro's dissertation §6.4; PROTOCOL R4). A read is safe at
-// the commit index of a round that began after the read arrived, and that a quorum answered with
-// the round's own token.
+// the commit index of a round that began after the read arrived, and that a quorum acknowledged
+// with the round's own token.
 
 import type { LogIndex, NodeId, Term } from "../model/ids.js";
 import type { ReadToken } from "./message.js";

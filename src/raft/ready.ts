@@ -42,7 +42,7 @@ export type StoredState = {
 /** A node's role in its group. A voter's id with another store counts as a learner (R9). */
 export type Role = "follower" | "preCandidate" | "candidate" | "leader" | "learner";
 
-/** The leader, as far as this node knows. */
+/** This node's role and term, and the leader if known. */
 export type RoleState = {
   readonly role: Role;
   readonly term: Term;
@@ -57,7 +57,7 @@ export type ReadState =
   | { readonly token: number; readonly outcome: "aborted" };
 
 /**
- * One round of work. The driver does, in this order:
+ * One round of work. The driver must, in this order:
  *
  * 1. send `messages`;
  * 2. if `hardState` is present, write ONE atomic batch, synced: remove the stored entries at and
@@ -65,18 +65,15 @@ export type ReadState =
  *    there is nothing to write. A failed write must stop the node;
  * 3. send `messagesAfterPersist`;
  * 4. note `roleChange`; install `snapshot` into the state machine, replacing all of it;
- * 5. call `advance(ready)`, apply everything that `takeCommitted()` gives, then answer `readStates`
- *    and ask for the next.
+ * 5. call `advance(ready)`, apply everything that `takeCommitted()` returns, then serve
+ *    `readStates` and request the next Ready.
  *
  * Between `ready()` and `advance()`, the core accepts further steps, ticks and proposals, but
  * returns no second Ready. `takeMessages()` and `takeCommitted()` may be called at any time, so
  * heartbeats and committed entries do not wait for a slow disk.
  */
 export type Ready = {
-  /**
-   * These may be sent before anything is durable, since they promise nothing about this node's
-   * disk.
-   */
+  /** These may be sent before anything is durable, since they do not depend on this node's disk. */
   readonly messages: readonly RaftMessage[];
   readonly hardState: HardState | undefined;
   /** Present when stored entries are replaced, because of conflicting terms or a snapshot. */

@@ -44,7 +44,10 @@ export type Recovery =
   | {
       readonly ok: true;
       readonly stored: StoredState;
-      /** Removes these records from the store: an unfinished write that was never acknowledged. */
+      /**
+       * Delete stored records from this index on: they are a torn write that was never
+       * acknowledged.
+       */
       readonly droppedFrom: LogIndex | undefined;
     }
   | LogRefusal;

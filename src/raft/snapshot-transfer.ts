@@ -45,7 +45,7 @@ export class SnapshotSender {
     this.#movedAt = now;
   }
 
-  /** Sends again from the last acknowledged byte if nothing has moved for `timeout`. */
+  /** Resends from the last acknowledged byte after `timeout` without progress. */
   retry(now: Instant, timeout: Duration): void {
     if (now - this.#movedAt < timeout) return;
     this.#movedAt = now;
@@ -71,7 +71,9 @@ export class SnapshotAssembly {
     return this.#length;
   }
 
-  /** Adds a chunk. Returns the snapshot once it is complete. A damaged one is started again. */
+  /**
+   * Adds a chunk. Returns the snapshot once it is complete. A corrupt one restarts the transfer.
+   */
   take(chunk: MessageOf<"snapshotChunk">): Snapshot | undefined {
     if (this.#meta === undefined || !sameSnapshot(this.#meta, chunk.meta)) this.#begin(chunk.meta);
     if (chunk.offset !== this.#length) return undefined;

@@ -42,7 +42,7 @@ export function makeSnapshot(at: {
   return { meta: { ...fields, checksum: checksum(fields, state) }, state };
 }
 
-/** Whether the state matches its meta data. */
+/** Whether the state matches its metadata. */
 export function isIntact(snapshot: Snapshot): boolean {
   const { meta, state } = snapshot;
   return meta.sizeBytes === state.length && meta.checksum === checksum(meta, state);

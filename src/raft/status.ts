@@ -28,7 +28,7 @@ export type RaftStatus = {
   readonly votedFor: NodeId | undefined;
   readonly leader: NodeId | undefined;
   readonly commitIndex: LogIndex;
-  /** The last index that was handed out and confirmed. */
+  /** The last index passed to the state machine. */
   readonly appliedIndex: LogIndex;
   readonly lastIndex: LogIndex;
   readonly durableIndex: LogIndex;

@@ -77,13 +77,11 @@ class Step implements ScriptHost {
   #events: KeyEvent[] = [];
   #budget: ScriptBudget | undefined;
   #failures: Map<number, Reply> | undefined;
-  /** Whether it has run a command that a full namespace rejects. */
+  /** Whether the step has run a command that a full namespace rejects. */
   #needsRoom = false;
-  /** As in Redis, only a script's first write decides that. */
+  /** As in Redis, only a script's first write is checked against the memory limit. */
   #script: "none" | "unwritten" | "written" = "none";
-  /**
-   * Elements that it may process before it is deferred; undefined means that it cannot be deferred.
-   */
+  /** The element limit before the step moves to the background; undefined if it cannot move. */
   readonly slice: number | undefined;
   readonly hasShardedMessages: boolean;
   readonly #environment: StepEnvironment;
@@ -113,7 +111,7 @@ class Step implements ScriptHost {
     return this.#call.version;
   }
 
-  /** A key of its slot. */
+  /** A key in the step's slot. */
   get key(): Uint8Array {
     return this.#view.key;
   }
@@ -188,7 +186,7 @@ class Step implements ScriptHost {
     return reply;
   }
 
-  /** Replaces the events so far, which are all of one key. */
+  /** Replaces the recorded events, which all concern one key, with a single event. */
   announceAs(name: string): void {
     const last = this.#events.at(-1);
     this.#events = this.#events.filter(({ letter }) => letter === "n");

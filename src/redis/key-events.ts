@@ -8,7 +8,7 @@ import { type Args, integerOf, upper } from "./types/args.js";
 import type { ChangedKey, Items } from "./types/items.js";
 
 export type KeyEvent = {
-  /** The letter of its class. */
+  /** The event's class letter. */
   readonly letter: string;
   readonly name: string;
   readonly key: Uint8Array;
@@ -23,7 +23,7 @@ export function announces(letters: string, letter: string): boolean {
   return letters.includes(letter) || (letters.includes("A") && allClasses.includes(letter));
 }
 
-/** Whether they enable events that only command execution can produce. */
+/** Whether these letters enable events that only command execution can produce. */
 export function announcesCommands(letters: string): boolean {
   return letters !== "none" && [..."g$lshztn"].some((letter) => announces(letters, letter));
 }
@@ -125,7 +125,7 @@ function namesOf(name: string, args: Args, key: Uint8Array, hasTtl: boolean): st
     case "bzmpop":
       return [`zpop${lastEnd().toLowerCase()}`];
     case "xgroup":
-      // A new consumer is announced whichever command adds it.
+      // The createconsumer event is emitted by whichever command adds the consumer.
       return upper(args[1]) === "CREATECONSUMER" ? [] : [`xgroup-${upper(args[1]).toLowerCase()}`];
     default:
       return [otherNames.get(name) ?? name];

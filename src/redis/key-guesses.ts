@@ -14,11 +14,11 @@ const idLengthMax = 512;
 
 export class KeyGuesses {
   #ids: ReadonlySet<string> = new Set();
-  /** The longest first: a short id may be a part of another. */
+  /** Sorted longest first, since a short id may be a substring of another. */
   #firstIds: readonly string[] = [];
   #patterns: (readonly [prefix: string, suffix: string])[] = [];
 
-  /** Records the arguments of the script, or a reply that it gets. */
+  /** Records the arguments of the script, or a reply that it receives. */
   note(reply: Reply): void {
     const ids = idsIn(reply);
     if (ids.length < idsMin) return;

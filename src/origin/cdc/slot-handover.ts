@@ -41,7 +41,7 @@ async function copy(
   await client.query("SET statement_timeout = 0; SET client_min_messages = notice");
   await client.query("SELECT pg_copy_logical_replication_slot($1, $2, true)", [name, as]);
   const isHeld = once(client, "notice");
-  // Its response is ignored.
+  // Not awaited: the statement must outlive the connection.
   client.query(holding).catch(() => undefined);
   await isHeld;
 }

@@ -20,9 +20,9 @@ export type SlotParts = {
   readonly followed: LogPosition;
   /** The slot's new name, if the worker is resuming after a rename. */
   readonly renamed: string | undefined;
-  /** The server is creating a slot, which will report all later commits. */
+  /** Called once the server has begun creating a slot, which will report all later commits. */
   readonly onSlot: () => void;
-  /** Called with the session that blocks the worker. */
+  /** Called with the reason why the worker is blocked. */
   readonly onWaiting: (reason: string) => void;
   readonly signal: AbortSignal;
 };
@@ -40,7 +40,7 @@ export type OpenSlot = {
   readonly handoverName: (tables: string) => string;
 };
 
-/** Another worker has the slot. */
+/** Thrown when another worker holds the slot. */
 export class SlotInUse extends Error {
   override readonly name = "SlotInUse";
 }
@@ -55,7 +55,7 @@ const waitingForPrimary =
   "the standby is waiting for the primary to log its running transactions; " +
   "if the primary is idle, run SELECT pg_log_standby_snapshot() there";
 
-/** The error for a failed command on a slot. */
+/** Converts "slot in use" errors to {@link SlotInUse}; returns other errors unchanged. */
 export function slotError(error: unknown): unknown {
   return inUse.has((error as { code?: unknown })?.code) ? inUseError(error) : error;
 }
@@ -198,7 +198,7 @@ async function reportSlot(parts: SlotParts, name: string, signal: AbortSignal): 
   }
 }
 
-/** Reports why a worker cannot start or continue. */
+/** Formats the status message for a worker that a write transaction blocks. */
 export function waitingFor(writer: string): string {
   return `waiting for a write transaction to end: ${writer}`;
 }

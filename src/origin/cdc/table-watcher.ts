@@ -65,7 +65,7 @@ const shareMax = 0.1;
 /** Milliseconds between checks for the end of transactions, and before they are reported. */
 const waitMsMin = 20;
 const reportMs = 2000;
-/** Usually all transactions end within this many milliseconds, and one invalidation will do. */
+/** Transactions usually end within this many milliseconds, so one invalidation suffices. */
 const timeoutMs = 100;
 
 /** The SQLSTATE code for no free replication slot, and the retry delay. */
@@ -75,7 +75,7 @@ const noFreeSlotText =
   "max_replication_slots is too small: " +
   "without a second free slot, the next worker must flush the namespaces";
 
-/** The time of a snapshot. */
+/** The transaction and WAL position at which a schema snapshot was taken. */
 type SnapshotPoint = {
   /** The next transaction ID. */
   readonly next: bigint;
@@ -94,7 +94,7 @@ export class TableWatcher {
   #moment: SnapshotPoint = { next: 0n, end: undefined };
   #snapshotAt = 0;
   #quickCheckMs = 0;
-  /** When a slot may be free again. */
+  /** When to retry after finding no free slot. */
   #slotAt = 0;
 
   constructor(parts: TableWatcherParts) {
@@ -215,7 +215,7 @@ export class TableWatcher {
     this.#facts = { isChanged: false, reach, cleared, isNamed: this.#hasName() };
   }
 
-  /** @param empty numbers of the parts that never had a row */
+  /** @param empty OIDs of the partitions that have never had a row */
   #markSuspect(before: Catalogue | undefined, empty: ReadonlySet<string>): void {
     const { settings, queried } = this.#parts;
     const present = new Map(this.#catalogue.tables.map((one) => [nameOf(one), one]));

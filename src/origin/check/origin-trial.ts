@@ -61,7 +61,7 @@ export async function logFindings(parts: TrialParts): Promise<OriginFinding[]> {
       findings.push(needed(`cannot start logical replication: ${reason}`, fix));
     }
   }
-  // The slot ends with its connection.
+  // The slot is dropped when its connection closes.
   await client.end().catch(() => undefined);
   return findings;
 }
@@ -98,7 +98,7 @@ type Privileges = {
   readonly insert: boolean;
   readonly update: boolean;
   readonly delete: boolean;
-  /** The columns of each unique index that an INSERT can name. */
+  /** The columns of each unique index that ON CONFLICT can use. */
   readonly unique: readonly (readonly string[])[];
 };
 
@@ -222,7 +222,7 @@ async function tryRow(
   return [];
 }
 
-/** A lock or a busy server does not indicate a problem with the worker. */
+/** Lock conflicts and overload are transient, so they yield only a recommendation. */
 function findingFor(what: string, refusal: unknown): OriginFinding {
   const reason = refusal instanceof Error ? refusal.message : String(refusal);
   const isTransient = /^(?:40|53|55|57)/.test(serverCode(refusal) ?? "");

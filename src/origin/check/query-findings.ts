@@ -12,7 +12,7 @@ type TableRow = {
   readonly schema: string;
   readonly table: string;
   readonly oid: string;
-  /** The top of its partition tree, or the table itself. */
+  /** The root of its partition tree, or the table itself. */
   readonly root: string;
   readonly isPartitioned: boolean;
   readonly hasPrimaryKey: boolean;

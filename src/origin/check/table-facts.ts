@@ -19,7 +19,7 @@ export type RootTable = {
   /** Whether the WAL has all old values for changes published under the table's own name. */
   readonly is_full: boolean | null;
   readonly published: boolean | null;
-  /** The columns that the publication has; null means all. */
+  /** The published columns; null means all. */
   readonly listed: readonly string[] | null;
   /** Whether the table or a descendant has generated columns that could appear in the WAL. */
   readonly has_generated: boolean;
@@ -42,12 +42,12 @@ export function wantedOf({ table }: Pick<TableContext, "table">): readonly strin
   return [...new Set(templates.flatMap(({ columns }) => columns))];
 }
 
-/** A snapshot leaves out the schema `public`. */
+/** Qualifies a name with the schema `public`, which schema snapshots omit. */
 export function inSql(name: string): string {
   return /^"(?:[^"]|"")*"$/.test(name) ? `"public".${name}` : name;
 }
 
-/** Quotes an identifier only if necessary. */
+/** Removes unnecessary quotes from identifiers. */
 export function plain(name: string): string {
   return name.replace(/"([a-z_][a-z0-9_]*)"/g, "$1");
 }
@@ -58,8 +58,8 @@ const absent: RootTable = {
 };
 
 /**
- * The view pg_publication_tables would wait for a session that locks any table that is published.
- * Fields of the catalogue that older servers lack are read from the row as JSON.
+ * Avoids pg_publication_tables, which blocks while any published table is locked. Catalog columns
+ * that older servers lack are read from the row as JSON.
  */
 const facts = `
   WITH top AS (

@@ -86,7 +86,7 @@ function missing(what: string): string {
   return `${what} is not in the publication, or only with some of its rows or columns`;
 }
 
-/** For a table that is only partly published, or lacks columns for REPLICA IDENTITY FULL. */
+/** Reports a table that is only partly published, or lacks columns for REPLICA IDENTITY FULL. */
 function partlyPublished(context: TableContext): OriginFinding[] {
   const { table, snapshot, top, publication } = context;
   if (publication === undefined) return [];
@@ -95,7 +95,7 @@ function partlyPublished(context: TableContext): OriginFinding[] {
   const isPart = isShort || (listed !== null && wantsAll(context));
   if (!isPart && !snapshot.parts.some(({ isFiltered }) => isFiltered)) return [];
   const one = tableInSql(table);
-  // In one transaction, so that no change is left out meanwhile.
+  // In one transaction, so that no change is missed meanwhile.
   const steps = [`DROP TABLE ${one}`, `ADD TABLE ${one}`].map(
     (step) => `ALTER PUBLICATION ${publication.name} ${step};`,
   );

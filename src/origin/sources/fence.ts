@@ -47,7 +47,7 @@ export class Fence {
   readonly #cacheId: () => string;
   #checkedId: string | undefined;
 
-  /** @param cacheId the identity of the cluster */
+  /** @param cacheId the cluster id */
   constructor(database: Database, cacheId: () => string) {
     this.#database = database;
     this.#cacheId = cacheId;
@@ -74,7 +74,8 @@ export class Fence {
 
   /**
    * Advances each part's slots to its batch number, in the transaction that writes the rows.
-   * @throws {OutdatedParts} when a slot has the same batch or a higher one; then roll back
+   * @throws {OutdatedParts} when a slot has the same batch or a higher one; the caller must roll
+   * back
    */
   async raise(client: PoolClient, namespace: string, parts: readonly FlushPart[]): Promise<void> {
     const slots = new Map<number, { readonly batch: number; readonly part: number }>();

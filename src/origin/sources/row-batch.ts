@@ -44,7 +44,7 @@ type BatchOptions = {
 
 /** The retry limit for rows that may have failed because they depend on other rows. */
 const retriesMax = 3;
-/** Milliseconds to wait for another session's lock, and after this many waits. */
+/** The lock timeout in milliseconds: initially, and after `lockWaitsMax` waits. */
 const lockMs = { first: 200, last: 1 };
 const lockWaitsMax = 10;
 
@@ -82,7 +82,7 @@ export class RowBatch {
     this.#rows = rows;
   }
 
-  /** Reads all rows first, so that a transaction never waits for another connection. */
+  /** Converts all rows first, so that a transaction never waits for another connection. */
   static async of(rows: TableRows, parts: readonly FlushPart[], key: Template): Promise<RowBatch> {
     const batch = new RowBatch(rows);
     for (const [part, one] of parts.entries()) {
@@ -143,7 +143,7 @@ export class RowBatch {
     }
   }
 
-  /** Writes rows that need each other's unique values. Returns whether there were any. */
+  /** Writes rows that swap unique values. Returns whether any were written. */
   async #exchange(client: PoolClient): Promise<boolean> {
     const conflicts = this.#rejected.flatMap(({ wanted: { key, fields }, index }) => {
       return fields === undefined || index === undefined ? [] : { row: { key, fields }, index };

@@ -31,10 +31,7 @@ export function indexIn(error: unknown): IndexName | undefined {
   return schema === undefined || name === undefined ? undefined : { schema, name };
 }
 
-/**
- * Writes the rows that exchange their values. Returns them by key, with the reason if the table
- * rejects them.
- */
+/** Writes rows that swap values. Returns them by key, with the reason if the table rejects them. */
 export async function exchange(
   client: PoolClient,
   rows: TableRows,
@@ -86,7 +83,7 @@ async function writeCycle(
   if (first === undefined || last === undefined) return false;
   await client.query("SAVEPOINT circle; SET CONSTRAINTS ALL DEFERRED");
   try {
-    // Otherwise the last row would find its value taken. A deferrable index does not need this.
+    // Break the cycle with a NULL, which frees the last row's value. Deferrable indexes need none.
     const spare = last.uniqueIndex.loose.find((column) => first.row.fields.has(column));
     if (!last.uniqueIndex.isDeferrable && spare !== undefined)
       await rows.setNull(client, first.row, spare);
@@ -110,7 +107,7 @@ function refusalOf({ uniqueIndex, index, holder }: BlockedRow): string {
   return `unique conflict on ${value} with ${holder}, which conflicts with another row; ${fix}`;
 }
 
-/** Returns undefined if it has no plain columns. */
+/** Reads an index's columns. Returns undefined for an expression index. */
 async function indexOf(
   client: PoolClient,
   { schema, name }: IndexName,

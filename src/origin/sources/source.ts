@@ -14,8 +14,8 @@ export type Source = {
   /** The current item; undefined means that there is none. */
   readonly load: (key: string, signal: AbortSignal) => Promise<SourceItem | undefined>;
   /**
-   * Writes an item, or with `value` undefined deletes it. Returns what the origin then has. Nothing
-   * is written once the signal is aborted: the caller has given up, and may have written again.
+   * Writes an item, or with `value` undefined deletes it. Returns the item as stored. Nothing is
+   * written once the signal is aborted: the caller has given up, and may have written again.
    * @throws {UnknownOutcome} when the write may have succeeded
    */
   readonly write?: (

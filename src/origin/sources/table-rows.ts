@@ -59,7 +59,7 @@ export class TableRows {
     this.#table = `${this.#quoted(schema)}.${this.#quoted(table)}`;
   }
 
-  /** The statement for the row with a key's values. */
+  /** The SELECT statement for one row, with the key's values as parameters. */
   get select(): string {
     const { columns } = this.#options.key;
     const where = columns.map((name, at) => `t.${this.#quoted(name)} = $${at + 1}`).join(" AND ");
@@ -289,7 +289,9 @@ export class TableRows {
     return this.#options.pg.escapeIdentifier(name);
   }
 
-  /** The rows of the first parameter. Columns of type json keep even the order of their fields. */
+  /**
+   * SQL that expands the JSON parameter $1 to rows. Columns of type json keep their field order.
+   */
   #inputRowsSql(row?: NewRow): string {
     const names = [...(row?.fields.keys() ?? this.#options.key.columns)];
     const columns = [...this.#columns.values()];
@@ -306,7 +308,7 @@ export class TableRows {
     return names.map((name) => `${one}.${name} = ${other}.${name}`).join(" AND ");
   }
 
-  /** Rows of which only the keys are given. */
+  /** Encodes rows that have only key columns. */
   #keysJson(keys: readonly Values[]): string {
     const { columns } = this.#options.key;
     return JSON.stringify(

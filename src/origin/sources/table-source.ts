@@ -13,7 +13,7 @@ import { keyValuesIn, RowBatch, untaken } from "./row-batch.js";
 import { type Source, type SourceItem, UnknownOutcome } from "./source.js";
 import { type LoadedRow, type RowsOptions, TableRows } from "./table-rows.js";
 
-/** PostgreSQL's codes for text that is not a valid value of the column: there is no such row. */
+/** SQLSTATE class 22: the key is not a valid value of its column, so no such row exists. */
 const noValue = /^22/;
 /** How long the row visibility check is cached. */
 const visibilityTtlMs = 10_000;
@@ -29,7 +29,7 @@ export class TableSource implements Source {
   readonly #rows: TableRows;
   readonly #key: Template;
   readonly #table: MappedTable;
-  /** Whether rows may exist that the worker's user does not see. */
+  /** The cached result of the row visibility check. */
   #hides: { readonly answer: Promise<boolean>; readonly until: number } | undefined;
 
   constructor({ database, fence, ...options }: TableSourceParts) {

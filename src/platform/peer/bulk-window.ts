@@ -37,7 +37,7 @@ export class BulkWindow {
     return isOpen;
   }
 
-  /** @param now is read only for one frame in many */
+  /** @param now called only for frames that trigger an acknowledgement */
   sent(bytes: number, now: () => number): void {
     this.#unconfirmedBytes += bytes;
     this.#uncountedBytes += bytes;
@@ -46,7 +46,7 @@ export class BulkWindow {
     this.#dueSince.push(now());
   }
 
-  /** Returns whether `stepBytes` has changed. The very next frame must then tell the peer. */
+  /** Returns whether `stepBytes` has changed, which the next frame must then announce. */
   confirmed(bytes: number, now: number): boolean {
     this.#unconfirmedBytes = Math.max(0, this.#unconfirmedBytes - bytes);
     const sentAt = this.#dueSince.shift();

@@ -5,7 +5,7 @@ import { cache } from "../../gen/messages.js";
 import { limits } from "../../model/limits.js";
 import { encodePeerFrame } from "./peer-frames.js";
 
-/** Smaller frames are not worth the work. */
+/** Smaller frames are not compressed. */
 const bytesMin = 1024;
 /** The minimum fraction of bytes that compression must save. */
 const savedMin = 0.1;

@@ -157,7 +157,7 @@ export class LaneQueue {
     this.#write(connection, writer.written, writer);
   }
 
-  /** @param writer is reused once the connection has taken the bytes */
+  /** @param writer recycled once the connection has consumed the bytes */
   #write(connection: PeerConnection, bytes: Buffer, writer: FrameWriter): void {
     this.sentBytes += bytes.length;
     this.sentFrames++;
@@ -181,7 +181,7 @@ export class LaneQueue {
     if (this.#writers.length < spareWritersMax) this.#writers.push(writer);
   }
 
-  /** The last frame in the queue, or a new one if this many more bytes do not fit into that. */
+  /** Returns the last queued frame, or a new one if `bytes` do not fit. */
   #frameFor(bytes: number): Frame {
     const last = this.#frames.at(this.#frames.length - 1);
     // Messages are delivered only in whole frames, so a large frame makes a backup seem stalled.

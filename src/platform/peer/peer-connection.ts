@@ -43,8 +43,8 @@ const now = (): number => performance.now();
 
 /**
  * Listens to a stream whose first frame must be a hello.
- * @param onHello gets the hello, or undefined if the frame is not a hello; returns undefined to
- * refuse
+ * @param onHello receives the hello, or undefined if the frame is not a hello; returns undefined to
+ * reject
  * @param refused called when the stream ends without having become a connection
  */
 export function awaitHello(
@@ -83,7 +83,7 @@ export class PeerConnection implements FrameListener {
   isListenedTo: boolean;
   /** Whether both sides continue with another connection as soon as this one has ended. */
   isRetiring = false;
-  /** Whether the peer has given up its own connection for this one. */
+  /** Whether the peer has retired its own connection in favor of this one. */
   isSuccessor = false;
   readonly #stream: FrameStream;
   readonly #events: ConnectionEvents;
@@ -125,7 +125,7 @@ export class PeerConnection implements FrameListener {
     this.#stream.write(frame, taken);
   }
 
-  /** Tells the peer that it may send its messages here, too. */
+  /** Notifies the peer that it may also send on this connection. */
   listen(): void {
     this.write(encodePeerFrame({ listens: true }));
   }

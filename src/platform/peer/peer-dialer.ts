@@ -13,7 +13,7 @@ import { dialPeer } from "./peer-dialing.js";
 import { encodePeerFrame } from "./peer-frames.js";
 import { factsOf, type Handshake } from "./peer-hello.js";
 
-/** The timeout for the peer to answer the hello, or to close a retiring connection. */
+/** The timeout for the peer to respond to the hello, or to close a retiring connection. */
 const helloMsMax = 1000;
 const retireMsMax = 3000;
 /** The initial and maximum delay between attempts. */
@@ -55,7 +55,7 @@ export class PeerDialer {
   #isOneWayReported = false;
   /** The last reported reason for rejecting the connection. */
   #blocker: string | undefined;
-  /** Tried in turn until one leads to the peer. */
+  /** Tried round-robin until the peer responds. */
   #addresses: readonly string[];
   #addressIndex = 0;
 
@@ -67,7 +67,7 @@ export class PeerDialer {
     this.#connect();
   }
 
-  /** The connection to the process that answered at `address`. */
+  /** The connection to the process that responded at `address`. */
   get connection(): PeerConnection | undefined {
     return this.#connection;
   }
@@ -99,7 +99,7 @@ export class PeerDialer {
     this.#connect();
   }
 
-  /** The peer is alive, so reconnect without waiting. */
+  /** Skips the backoff. Call it when the peer is known to be alive. */
   reconnectNow(): void {
     if (this.#stream !== undefined || this.#connection !== undefined) return;
     clearTimeout(this.#timer);
@@ -120,8 +120,7 @@ export class PeerDialer {
 
   /**
    * Called when a connection to the peer closes.
-   * @param successor one that the same process has opened, and that takes the place of a retired
-   * one
+   * @param successor the same process's connection that replaces a retired one
    */
   ended(
     connection: PeerConnection,
@@ -193,7 +192,7 @@ export class PeerDialer {
     return connection;
   }
 
-  /** The process is admitted here on the same terms as if it had dialed. */
+  /** Applies the same admission check as for an inbound connection. */
   #listen(connection: PeerConnection): void {
     const admission = this.#options.receive(connection);
     if (this.#connection !== connection || typeof admission === "object") return;

@@ -60,9 +60,8 @@ export class Handshake {
   }
 
   /**
-   * Why this node and a peer must not talk: they belong to different clusters ⚑, or one does not
-   * support the other's cluster version. A new node has no cluster version yet, so the greater one
-   * counts.
+   * Why the connection must be rejected: the nodes belong to different clusters ⚑, or one does not
+   * support the other's cluster version. A new node has none yet, so the higher version applies.
    */
   blocker(peer: NodeId, theirs: HelloFacts): string | undefined {
     const { cluster } = theirs;

@@ -91,7 +91,7 @@ export class PeerLink {
     this.#dialer.check(addresses);
   }
 
-  /** The peer is alive, so dial without waiting. */
+  /** Skips the backoff. Call it when the peer is known to be alive. */
   reconnectNow(): void {
     this.#dialer.reconnectNow();
   }
@@ -188,7 +188,7 @@ export class PeerLink {
     else if (!this.#dialer.mayConnectSoon) this.#clear();
   }
 
-  /** Returns why the message cannot be sent, if it cannot. */
+  /** Queues a message, or returns the reason for dropping it. */
   #add(lane: PeerLane, message: PeerMessage, isCall: boolean): string | undefined {
     if (message.payload.length + messageOverheadBytes > limits.messageBytesMax) return "too-large";
     // While reconnecting, treat the peer as gone, so that callers do not wait for it.

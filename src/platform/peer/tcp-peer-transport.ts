@@ -150,7 +150,7 @@ export class TcpPeerTransport implements PeerTransport {
     return this.#hello.successor;
   }
 
-  /** Disconnects peers that this node must no longer talk to. */
+  /** Disconnects peers whose cluster or version is no longer compatible. */
   #disconnectRejected(): void {
     for (const connection of [...this.#connections]) {
       const details = this.#hello.blocker(connection.peerProcess.node, connection.facts);
@@ -246,7 +246,7 @@ export class TcpPeerTransport implements PeerTransport {
     return isPlain ? undefined : securityFor(tls.material, peer);
   }
 
-  /** Answers a peer's hello, or refuses the stream. */
+  /** Responds to a peer's hello, or rejects the stream. */
   #acceptHello(
     stream: FrameStream,
     hello: cache.v1.PeerHello | undefined,
@@ -254,7 +254,7 @@ export class TcpPeerTransport implements PeerTransport {
   ): PeerConnection | undefined {
     const problem = this.#problemOf(hello, proven);
     if (problem !== undefined || !hello || !isNodeId(hello.from)) {
-      // A closing node will return. Any other problem stays until an operator fixes it.
+      // Shutdown is temporary. Any other problem persists until an operator fixes it.
       const code = this.#closed ? status.UNAVAILABLE : status.FAILED_PRECONDITION;
       stream.end({ code, details: problem ?? "no valid peer handshake received" });
       return undefined;
@@ -291,8 +291,8 @@ export class TcpPeerTransport implements PeerTransport {
   }
 
   /**
-   * Asks the host whether to admit a process. An accepted process displaces others with the same
-   * node ID.
+   * Runs the admission check for a process. An accepted process displaces others with the same node
+   * ID.
    */
   #admit(peerProcess: PeerProcess): Admission {
     const others = this.#inboundFrom(peerProcess.node).filter(

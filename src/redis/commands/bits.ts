@@ -37,7 +37,7 @@ function offsetOf(arg: Uint8Array | undefined): number {
   return offset;
 }
 
-/** A copy that has at least this many bits. */
+/** Returns a copy, zero-padded to at least this many bits. */
 function grownTo(value: Uint8Array, bits: number): Uint8Array {
   const copy = pooledBytes(Math.max(value.length, Math.ceil(bits / 8)));
   copy.set(value);

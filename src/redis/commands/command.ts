@@ -52,7 +52,7 @@ export type Described = {
   readonly arity: number;
   readonly group: CommandGroup;
   readonly summary: string;
-  /** Absent means that it names no keys. */
+  /** Absent if the command takes no keys. */
   readonly keys?: KeyIndexes | undefined;
   /** Whether it may change items. */
   readonly writes?: boolean | undefined;
@@ -123,8 +123,8 @@ export function itemCommands(
 }
 
 /**
- * The row of a command that removes elements by name. Applications invalidate with these, so a
- * failover must not undo one, nor the earlier removal that left it nothing to do.
+ * Defines a command that removes elements by name. Applications invalidate with these, so a
+ * failover must not undo one, nor an earlier removal that made it a no-op.
  */
 export function removal(run: ItemCommand["run"]): Row {
   return {
@@ -163,7 +163,7 @@ export function keyIndexesOf({ keys }: Described, args: Args): number[] {
     const count = Number(textOf(args[keys.count] ?? new Uint8Array(0)));
     const { step = 1 } = keys;
     const end = keys.count + 1 + (Number.isInteger(count) ? count * step : 0);
-    // The command itself refuses a wrong number.
+    // The command itself rejects an invalid key count.
     if (end > args.length) return indexes;
     for (let at = keys.count + 1; at < end; at += step) indexes.push(at);
     return indexes;

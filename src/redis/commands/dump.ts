@@ -26,7 +26,7 @@ type Lookup = (name: Uint8Array | undefined) => ItemCommand | undefined;
 
 /** A payload ends with the RDB version and a checksum. */
 const [versionBytes, checksumBytes] = [2, 8];
-/** The oldest versions that have the types, so that old servers read the payload too. */
+/** The oldest RDB version that supports each type, so that old servers can read the payload. */
 const versions = { plain: 9, stream: 11, fieldExpiry: 12, firstValkey: 80 };
 /** The number of collection bytes that cost as much as one element. */
 const bytesPerElement = 32;
@@ -76,7 +76,7 @@ function restore(items: Items, args: Args, lookUp: Lookup): Reply {
     );
     const request = [...name.split(" ").map(bytesOf), key, ...tail];
     const command = lookUp(request[0]);
-    // This rolls back the whole atomic operation, and with it the parts so far.
+    // This rolls back the whole atomic operation, including the parts already applied.
     if (!command || malformed(command, request) || isError(invoke(items, command, request))) {
       throw unsupported(badFormat);
     }

@@ -25,7 +25,7 @@ const none = emptyBytes;
 type Area = { readonly shape: Shape; readonly unit: number };
 
 type Search = {
-  /** Which argument named the centre, and the area; undefined means none yet. */
+  /** The options that specified the center and the area, once parsed. */
   from?: "FROMMEMBER" | "FROMLONLAT";
   by?: "BYRADIUS" | "BYBOX";
   centre?: Point;
@@ -63,10 +63,7 @@ function centreAt(scores: Scores, member: Uint8Array | undefined): Point {
   return centre;
 }
 
-/**
- * Reads the option at an index into the search. Returns how many arguments it has; 0 means that it
- * is unknown.
- */
+/** Parses the option at an index into `search`. Returns its argument count, or 0 if unknown. */
 type OptionReader = (search: Search, args: Args, at: number, scores: Scores) => number;
 
 const commonOption: OptionReader = (search, args, at) => {

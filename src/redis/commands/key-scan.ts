@@ -1,4 +1,4 @@
-// The arguments of SCAN, and SCAN and KEYS as the scripts of a single-slot database run them.
+// Parses SCAN's arguments, and implements SCAN and KEYS for scripts in a single-slot database.
 // Outside scripts they cover all shards; see api/resp/keyspace.ts.
 
 import { emptyBytes } from "../../base/bytes.js";

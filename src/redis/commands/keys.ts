@@ -172,7 +172,7 @@ function object(items: Items, [, what = none, key = none]: Args): Reply {
   );
 }
 
-/** SAMPLES is checked and has no effect: the size is known exactly. */
+/** SAMPLES is validated but has no effect: the size is known exactly. */
 function memoryUsage(items: Items, [, , key = none, ...options]: Args): Reply {
   for (let at = 0; at < options.length; at += 2) {
     const isSamples = upper(options[at]) === "SAMPLES" && at + 1 < options.length;

@@ -12,7 +12,7 @@ const defaults: Failures = { few, many: syntaxError, noNumber: few };
 
 /**
  * Returns the keys that follow a key count, and the remaining arguments.
- * @throws {CommandError} when the number is wrong
+ * @throws {CommandError} when the count is invalid
  */
 export function keysAfterCount(args: Args, at: number, failures: Failures = defaults): CountedKeys {
   const count = Number(bigintOf(args[at], failures.noNumber));

@@ -70,7 +70,7 @@ function nextScore(
   return options.has("LT") && score >= present ? undefined : score;
 }
 
-/** ZADD. @param implied options of the command itself */
+/** ZADD. @param implied options that the command implies, as INCR for ZINCRBY */
 export function addScores(items: Items, args: Args, implied = noOptions): Reply {
   let options = implied;
   let at = 2;
@@ -141,7 +141,7 @@ function membersInRange(
   return membersOf(scores, items.returned(index, count, isReverse), isReverse);
 }
 
-/** One of the older commands, each for one kind of range in one direction. */
+/** Creates a legacy range command, such as ZRANGEBYSCORE, with a fixed range type and direction. */
 function range(by: RangeOptions["by"], isReverse: boolean): ItemCommand["run"] {
   return (items, args) => {
     const [, key = none, from, to] = args;

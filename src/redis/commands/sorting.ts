@@ -57,7 +57,7 @@ function optionsOf(args: Args, mayStore: boolean): SortOptions {
 
 type Reference = { readonly key: Uint8Array; readonly field: string | undefined };
 
-/** The key that a pattern names for an element, and the field after "->". */
+/** Substitutes an element into a pattern. Returns the key, and the hash field after "->". */
 function referenceOf(pattern: string, element: string): Reference | undefined {
   const star = pattern.indexOf("*");
   if (star < 0) return undefined;
@@ -68,7 +68,7 @@ function referenceOf(pattern: string, element: string): Reference | undefined {
   return { key, field: hasField ? pattern.slice(arrow + 2) : undefined };
 }
 
-/** The values that a pattern names for the elements. */
+/** Looks up a BY or GET pattern for each element. */
 function lookUp(
   items: Items,
   pattern: string,

@@ -12,7 +12,7 @@ import { itemCommands, removal } from "./command.js";
 
 const none = emptyBytes;
 const outcomes = { absent: -1, deleted: 1, referenced: 2 } as const;
-/** Pending entries stay, are removed too, or prevent the deletion. */
+/** Whether references in pending entry lists are kept, are removed, or prevent the deletion. */
 const policies = ["KEEPREF", "DELREF", "ACKED"];
 
 /** @throws {CommandError} when the options are malformed */
@@ -65,7 +65,9 @@ class Deletion {
   }
 }
 
-/** @param group each entry is first acknowledged for it, and stays unless it was pending there */
+/**
+ * @param group acknowledges each entry for this group first; only its pending entries are deleted
+ */
 function remove(items: Items, args: Args, group?: string): Reply {
   const [, key = none] = args;
   const stream = openStream(items, key);

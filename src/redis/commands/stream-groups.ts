@@ -179,7 +179,7 @@ function unknownOption(arg: Uint8Array | undefined): CommandError {
   return new CommandError(`ERR Unrecognized XCLAIM option '${textOf(arg ?? none)}'`);
 }
 
-/** Pending entries that one call examines, for each that it may claim. */
+/** The number of pending entries that XAUTOCLAIM scans per requested entry. */
 const visitsPerClaim = 10;
 /** The maximum number of entries to visit. The reply includes a cursor for the rest. */
 const visitsMax = 1000;
@@ -258,7 +258,7 @@ function changeGroup(items: Items, args: Args): Reply {
     { stream, groups, name, group },
     { what, given, entriesRead, wall: items.wall },
   );
-  // All but SETID add or remove a row, if they do anything.
+  // Except for SETID, a subcommand that has any effect adds or removes a row.
   if (what === "SETID" || facts.size !== rows) storeStream(items, key, stream);
   return reply;
 }

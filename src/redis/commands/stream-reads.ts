@@ -35,7 +35,7 @@ type ReadOptions = {
   /** Where to begin in each stream: an id, `$` or `>`. */
   readonly from: Args;
   readonly count: number;
-  /** Milliseconds to wait; undefined means not at all. */
+  /** The BLOCK timeout in milliseconds; undefined means non-blocking. */
   readonly blockMs: number | undefined;
   readonly group: string | undefined;
   readonly consumer: string;
@@ -94,7 +94,7 @@ function countFor({ work }: Stream, { count, keys }: Pick<ReadOptions, "count" |
   return Math.min(count || defaultCount, Math.max(1, Math.floor(work.max / keys.length)));
 }
 
-/** The first of these entries that fit into one reply, and at least one. */
+/** Returns as many leading entries as fit into one reply, but at least one. */
 function entriesWithinLimit(
   entries: Iterable<StreamEntry>,
   { keys }: Pick<ReadOptions, "keys">,
@@ -259,7 +259,7 @@ export const streamReadCommands = itemCommands("stream", {
   ],
 });
 
-/** Maps each key's index to the index of its argument that means "last id", if any. */
+/** For each stream read from `$`, maps the key's argument index to that of the `$`. */
 export function lastIdsIn(args: Args): ReadonlyMap<number, number> {
   const head = args.findIndex((arg) => upper(arg) === "STREAMS") + 1;
   const count = (args.length - head) / 2;

@@ -76,7 +76,9 @@ function conditionAt(
   return fits ? { isEqual, value } : undefined;
 }
 
-/** @throws {CommandError} when a comparison finds another type */
+/**
+ * Whether a SET condition is met. @throws {CommandError} when the compared value is not a string
+ */
 function holds(items: Items, key: Uint8Array, condition: SetOptions["condition"]): boolean {
   if (condition === undefined) return true;
   if (typeof condition === "string")

@@ -22,7 +22,7 @@ const wordsPerElement = 50;
 type Match = { inFirst: number; inSecond: number; length: number };
 
 /**
- * The table of the usual algorithm with one bit for each cell (Crochemore and others, "A fast and
+ * The dynamic programming table, with one bit for each cell (Crochemore et al., "A fast and
  * practical bit-vector algorithm for the longest common subsequence problem"). Row i is for the
  * first i bytes of `first`; its bit j is 0 if byte j of `second` makes the subsequence longer.
  */

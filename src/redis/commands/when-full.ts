@@ -1,5 +1,5 @@
 // The write commands that still run when a namespace is full and nothing can be evicted. Consumers
-// need them to work off a backlog, although some use more memory at first.
+// need them to drain a backlog, although some use more memory at first.
 
 /**
  * The commands that Redis runs at `maxmemory`, and the list moves, with which queues claim a job.

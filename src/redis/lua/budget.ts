@@ -46,7 +46,7 @@ export class ScriptBudget {
   exceeded: ScriptLimitError | undefined;
   /** Whether earlier scripts have used up the limit, so that this one might succeed by itself. */
   isShared = false;
-  /** The part of one script's instructions or bytes that earlier scripts have used. */
+  /** The fraction of one script's instruction or byte limit that earlier scripts have used. */
   #usedEarlier = 0;
   #earlierMs = 0;
   readonly #clock: ScriptClock;
@@ -73,9 +73,8 @@ export class ScriptBudget {
   }
 
   /**
-   * Call this before each script. A script that may start has the full instructions and bytes,
-   * which distinguishes one that exceeds them by itself from a step with too many scripts. The time
-   * is shared.
+   * Call this before each script. Each gets the full instruction and byte limits, which
+   * distinguishes one oversized script from a step with too many scripts. The time is shared.
    * @throws {ScriptLimitError} when earlier scripts have used up one script's budget
    */
   beginScript(): void {

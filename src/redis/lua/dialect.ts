@@ -33,7 +33,7 @@ export function useLua51Dialect(require: NodeJS.Require): void {
     metatable === null || event === TMS.TM_LEN ? null : find(state, metatable, event);
 }
 
-/** Any other escaped character stands for itself, so the lexer gets its decimal escape instead. */
+/** In Lua 5.1, an unknown escape yields the character itself, so rewrite it as a decimal escape. */
 function withLiteralEscapes(lexer: Lexer, input: Input): Input {
   let digits: number[] = [];
   const zgetc = (): number => {
