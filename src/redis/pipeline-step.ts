@@ -12,7 +12,9 @@ import type { Items } from "./types/items.js";
 
 const expiries = new Set(["expire", "pexpire", "expireat", "pexpireat", "persist"]);
 
-/** Writes whose replies are short. One with a long reply could not be left to the next step. */
+/**
+ * Writes whose replies are short. Unlike a read, a write whose reply is too long cannot be rerun.
+ */
 const shortWrites = new Set([
   ...expiries,
   ...["set", "holdfast.set", "setex", "psetex", "setnx", "mset", "append", "setbit", "pfadd"],
@@ -27,7 +29,7 @@ const shortWrites = new Set([
  * result, so a step retried after a failover returns all its replies.
  */
 const replyBytesMax = limits.stepResultBytesMax - 512;
-/** Bytes that the result takes for a reply's length. */
+/** The size of a reply's length prefix in the result. */
 const lengthBytes = 2;
 
 /** The limit for a read-only step, whose result is not logged. */
@@ -88,8 +90,8 @@ function runWrites(
   run: (args: Args) => Reply,
 ): Reply[] {
   const replies: Reply[] = [];
-  // A record has only the last change of a key, and waits for replicas as that one demands. So a
-  // delete must stay the last, and an overwrite must not be mistaken for the first write.
+  // A record has only the last change of a key, and waits for replicas as that change requires. So
+  // a delete must stay the last, and an overwrite must not be mistaken for the first write.
   const closed = new Set<string>();
   // A client blocked on a list or sorted set is served before the next command sees its first
   // element.

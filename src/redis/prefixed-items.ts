@@ -24,7 +24,7 @@ export class PrefixedItems implements StepItems {
   readonly expect: StepItems["expect"];
   readonly #items: StepItems;
   readonly #tag: Uint8Array;
-  /** A command uses the same key several times. */
+  /** Caches the last key, since a command uses the same key several times. */
   #lastKey: Uint8Array | undefined;
   #lastStored = emptyBytes;
 

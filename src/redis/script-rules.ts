@@ -29,7 +29,7 @@ type Declared = {
 
 /** Keeps the calls of one script within one slot. */
 export class ScriptSlot {
-  /** Until it is true, the first command with keys determines where the script belongs. */
+  /** While false, the first command with keys determines the script's slot. */
   isPlaced: boolean;
   #slot: Slot;
   readonly #borrowed: Declared["borrowed"];

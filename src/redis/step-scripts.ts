@@ -79,17 +79,17 @@ export class WrongSlotError extends Error {
 }
 
 /**
- * A script has failed as it would in Redis. The step begins again without it, so that the script
- * has no effect and the other commands of its transaction still run atomically.
+ * A script has failed as it would in Redis. The step restarts without it, so that the script has no
+ * effect and the other commands of its transaction still run atomically.
  */
 export class ScriptFailure extends Error {}
 
-/** Each failure repeats the commands before it, while the node serves no other client. */
+/** Limited because each failure reruns the preceding commands, which blocks other clients. */
 const scriptFailuresMax = 4;
 
 /**
  * Runs the script at a position of the step.
- * @throws {CacheError} when it fails for a reason that Redis does not have
+ * @throws {CacheError} when it fails for a Holdfast-specific reason
  * @throws {ScriptFailure} when it fails for any other reason
  */
 export function runScriptAt(step: ScriptHost, work: ScriptWork, at: number): Reply {
@@ -122,7 +122,7 @@ export function runScriptAt(step: ScriptHost, work: ScriptWork, at: number): Rep
 
 /** Runs the commands that one script calls. */
 class ScriptCalls {
-  /** Whether the last call was rejected although Redis might have served it. */
+  /** Whether the last call was rejected although Redis might have accepted it. */
   isUnsupported = false;
   readonly #step: ScriptHost;
   readonly #work: ScriptWork;
@@ -200,7 +200,7 @@ class ScriptCalls {
   }
 }
 
-/** A script's reply to a command that concerns no items; undefined if it is another command. */
+/** Runs a keyless command, such as TIME or PUBLISH; undefined for any other command. */
 function ownReply(name: string, args: Args, step: ScriptHost, at: number): Reply | undefined {
   const [, first, second] = args;
   if (name === "time" && args.length === 1) {

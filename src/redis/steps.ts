@@ -72,8 +72,8 @@ const stepCall = struct({
     /** Commands of which only a prefix may run and get replies. Since cluster version 3. */
     pipeline: struct({ commands: list(args) }),
     /**
-     * Reads a key's change marker, number of tags, PTTL and DUMP. Since cluster version 5, like the
-     * next.
+     * Reads a key's change marker, number of tags, PTTL and DUMP. Both move kinds need cluster
+     * version 5.
      */
     "move-source": struct({ keys: args }),
     /** Writes one side of a cross-slot move to all in-sync replicas, and emits a single event. */
@@ -207,7 +207,7 @@ const seenKey: Shape<SeenKey> = struct({
 const stepResult = struct({
   /** A watched key has changed. */
   isAborted: flag,
-  /** One for each command, as bytes for the client. */
+  /** One RESP-encoded reply per command. */
   replies: args,
   isChanged: flag,
   /** Present only for tracking clients. */

@@ -10,7 +10,7 @@ const requestShape = struct({ from: counter<Incarnation>(), heard: counter() });
 export type AgeRequest = ValueOf<typeof requestShape>;
 export const ageRequest = message(requestShape);
 
-/** The position of a shard's primary. Epoch 0 = the node does not serve the shard. */
+/** The position of a shard's primary. Epoch 0 means that the node does not serve the shard. */
 const shardPosition = struct({ shard: counter<ShardId>(), ...position.fields });
 export type ShardPosition = ValueOf<typeof shardPosition>;
 

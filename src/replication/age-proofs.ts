@@ -1,5 +1,5 @@
-// Computes how stale a replica's data can be at most, from the replication positions that its
-// primary reports. Bounded-staleness reads depend on it (PROTOCOL §9).
+// Computes an upper bound on a replica's staleness, from the replication positions that its primary
+// reports. Bounded-staleness reads depend on it (PROTOCOL §9).
 
 import type { Instant } from "../base/time.js";
 import type { Epoch, Incarnation, NodeId, Sequence, ShardId } from "../model/ids.js";

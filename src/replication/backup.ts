@@ -69,7 +69,7 @@ export class Backup {
   readonly #settings: () => ResolvedSettings;
   readonly #rewind: Rewind;
   #shard: Shard;
-  /** When the unanswered resume was sent, or will be after a backoff; undefined means none. */
+  /** When the outstanding resume was sent, or will be after a backoff; undefined means none. */
   #resumedAt: Instant | undefined;
   #assembly: TablesAssembly | undefined;
   #incoming: IncomingRecord | undefined;
@@ -136,7 +136,7 @@ export class Backup {
   }
 
   /**
-   * Discards the items to free memory, and asks for them again after a backoff. A complete replica
+   * Discards the items to free memory, and requests them again after a backoff. A complete replica
    * keeps them until its primary no longer requires its acks. Returns false if this is already in
    * progress.
    */
@@ -284,7 +284,7 @@ export class Backup {
     }
     const canWait = !isAwaited && this.#data.complete && this.#unackedBytes < unackedBytesMax;
     this.#onStreamResumed(canWait);
-    // A replica that must rewind but does not know it yet has unacknowledged records.
+    // A replica that has yet to detect its divergence holds unacknowledged records.
     // ⚑ acked-of-this-lineage
     if (previous === this.#data.last) this.#data.recordAcked(message.acked);
   }

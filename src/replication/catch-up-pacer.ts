@@ -15,7 +15,7 @@ export type CatchUpPace = {
 
 const kib = 1024;
 
-/** 40 MiB a second at first, and up to 160, which keeps the sender's processor busy. */
+/** 40 MiB a second at first, and up to 160, which saturates the sender's CPU. */
 const defaultPace: CatchUpPace = { first: 1024 * kib, most: 4096 * kib, least: 128 * kib };
 
 /** The additive increase per refill, as a fraction of the initial allowance. */

@@ -23,7 +23,7 @@ type Reading = {
 };
 
 export class CheckpointReader {
-  /** Why evictable items are skipped; undefined means all fit so far. */
+  /** The out-of-memory error after which evictable items are skipped, if any. */
   shortage: string | undefined;
   readonly #open: (shard: ShardId) => ShardStore | undefined;
   readonly #done: (store: ShardStore, replica: RestoredReplica) => void;

@@ -33,7 +33,7 @@ const noRecords: StreamRecords = [];
 
 /** Milliseconds without progress after which a relay counts as failed. */
 const relayMsMax = 1000;
-/** How long the receiver is then fed directly by the primary. */
+/** How long the primary then streams to the replica directly. */
 const directMs = 10_000;
 
 /**
@@ -181,7 +181,7 @@ export class Feeder {
   /**
    * Starts a full resynchronization: the tables, then the scan. The replica must be in no in-sync
    * set.
-   * @param hasItems the replica was complete once, and will list its items
+   * @param hasItems the replica was previously complete, and will list its items
    */
   beginFull(progress: ReplicaProgress, hasItems: boolean, now: Instant): void {
     progress.state = "walking";
@@ -319,8 +319,8 @@ export class Feeder {
   }
 
   /**
-   * Another replica in a read replica's region that was sent everything just now. It relays the
-   * records, so that they cross regions only once.
+   * Finds another replica in a read replica's region that has been sent the entire log. It relays
+   * the records, so that they cross regions only once.
    */
   #relayOf(progress: ReplicaProgress, now: Instant): ReplicaProgress | undefined {
     if (!progress.isFollower || progress.state !== "streaming") return undefined;
@@ -355,7 +355,9 @@ export class Feeder {
     });
   }
 
-  /** If a relay fails to deliver, the replica learns what it lacks, and requests it. */
+  /**
+   * If a relay stalls, sends a heartbeat directly, so that the replica detects the gap and resumes.
+   */
   #replaceRelay(progress: ReplicaProgress, now: Instant): void {
     if (!progress.awaitsRelay || !progress.overdue(this.#data.last, relayMsMax, now)) return;
     progress.directUntil = after(now, directMs);
@@ -373,7 +375,7 @@ export class Feeder {
     return run;
   }
 
-  /** Without records, it is a heartbeat. */
+  /** Sends an append. One without records is a heartbeat. */
   #sendAppend(
     progress: ReplicaProgress,
     now: Instant,

@@ -134,7 +134,7 @@ export class InSyncSet {
 
   /**
    * Removes this member and does not add it again before `until`. The leader repeats its request
-   * while it holds, and may withdraw it when another replica is lost.
+   * while it applies, and may withdraw it when another replica is lost.
    */
   exclude(member: Member, until: Instant): void {
     const others = this.#excluded.filter((one) => !sameMember(one.member, member));

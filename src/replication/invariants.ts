@@ -9,12 +9,12 @@ import type { Release } from "./ready.js";
 import type { StreamEntry } from "./replication-log.js";
 import { bytesOfRecord } from "./stream-record.js";
 
-/** I8: a record is applied only under the replica's present epoch. */
+/** I8: a record is applied only under the replica's current epoch. */
 export function assertUnderEpoch(messageEpoch: Epoch, present: Epoch): void {
   assert(messageEpoch === present, () => `I8: a record of epoch ${messageEpoch} under ${present}`);
 }
 
-/** I9: a sequence names one record on all replicas of a lineage. */
+/** I9: a sequence identifies the same record on all replicas of a lineage. */
 export function assertSameRecord(local: StreamEntry, theirs: StreamRecord): void {
   assert(
     bytesEqual(local.encoded, bytesOfRecord(theirs)),

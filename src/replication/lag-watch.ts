@@ -29,7 +29,7 @@ export class LagWatch {
     return this.#samples.length === 0 ? 0 : this.#samples.at(0);
   }
 
-  /** @param replicated all in-sync backups have the records up to here */
+  /** @param replicated all in-sync backups have acknowledged this sequence */
   tick(last: Sequence, replicated: Sequence, now: Instant): void {
     const samples = this.#samples;
     const hasMoved = replicated > this.#replicated;

@@ -27,7 +27,7 @@ export type LineagePoint = { readonly lineage: Lineage; readonly last: Sequence 
 
 /**
  * The highest sequence up to which both replicas hold the same records; undefined if they share no
- * epoch. An epoch has one primary and one beginning, so an equal epoch means an equal history.
+ * epoch. An epoch has one primary and one starting point, so an equal epoch means an equal history.
  */
 export function lastCommon(a: LineagePoint, b: LineagePoint): Sequence | undefined {
   let shared = 0;

@@ -29,7 +29,7 @@ export class LogMemory {
   #freeLargeBytes = 0;
   #prepared: ArrayBuffer | undefined;
 
-  /** @param memoryBytes the node's memory for items; default: the largest node's */
+  /** @param memoryBytes the node's memory for items; default: only the fixed limits apply */
   constructor(memoryBytes = Number.POSITIVE_INFINITY) {
     this.#neededMax = Math.min(limits.replicationLogsBytesMax, memoryBytes * neededFraction);
     this.#spareMax = Math.min(limits.spareRecordsBytesMax, memoryBytes * spareFraction);

@@ -43,8 +43,8 @@ export const messageHead = struct({
   shard: within<ShardId>(0, limits.shardsMax - 1),
   epoch: counter<Epoch>(),
   /**
-   * Counts the resumes of the replica that the message concerns; 0 from a primary that knows none
-   * yet. Messages of an earlier round are stale: a late response must neither empty a replica that
+   * Counts the resumes of the replica that the message concerns; 0 from a primary that has received
+   * none. Messages of an earlier round are stale: a late response must neither empty a replica that
    * has since become in-sync nor count as an acknowledgement.
    */
   round: counter(),
@@ -92,7 +92,7 @@ const head = messageHead.fields;
 const time = counter<ShardTime>();
 export const walkCursor = within(0, walkEnd);
 
-/** A key that a rewinding replica asks for. */
+/** A key that a rewinding replica requests. */
 const rewindName = struct({
   name: keyName,
   /**
@@ -106,9 +106,7 @@ export type RewindName = ValueOf<typeof rewindName>;
 /** All kinds except append and ack, which are hot and have the first numbers. */
 export const rareMessage = union(
   {
-    /**
-     * Replica → primary: requests the records after the replica's position. Retried until answered.
-     */
+    /** Replica → primary: requests the records after the replica's position. Retried on timeout. */
     resume: struct({
       ...head,
       lineage,
@@ -125,10 +123,10 @@ export const rareMessage = union(
       /** The last sequence that both replicas share. */
       common: streamSequence,
     }),
-    /** Replica → primary: asks for the values of these keys, and finally for the tables. */
+    /** Replica → primary: requests the values of these keys, and finally the tables. */
     "rewind-fetch": struct({
       ...head,
-      /** Index of the first of `names` among all that the replica asks for. */
+      /** Index of the first of `names` among all requested keys. */
       offset: counter(),
       /** Empty once all keys are fetched, which requests the tables. */
       names: list(rewindName),

@@ -95,7 +95,7 @@ export class PendingAck {
     return frame === this.#last + 1 && this.#exceptions.length === 0;
   }
 
-  /** Adds a frame that it {@link extendsTo}. @param exceptions in ascending order */
+  /** Adds a frame for which {@link extendsTo} is true. @param exceptions in ascending order */
   add(frame: number, exceptions = noExceptions): void {
     if (!this.isPending) this.#first = frame;
     this.#last = frame;

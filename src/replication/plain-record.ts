@@ -159,7 +159,7 @@ export class PlainReader {
     return item;
   }
 
-  /** Returns false if they are malformed, or beyond a limit. */
+  /** Returns false if the tags are malformed or exceed a limit. */
   #readTags(item: PlainItem): boolean {
     const count = this.#varint();
     if (count === 0 || count > limits.tagsPerItemMax) return false;
@@ -214,7 +214,7 @@ export class PlainReader {
     const low = this.#bits();
     if (low >= 0) return low;
     const high = this.#bits();
-    // Beyond 2⁵³.
+    // Reject values of 2⁵³ or more.
     if (high < 0 || high >= 2 ** 25) this.#at = this.#bytes.length + 1;
     return ~low + high * two28;
   }

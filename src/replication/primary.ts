@@ -322,7 +322,7 @@ export class Primary {
       this.#outbox.drop(from, message, progress === undefined ? "not-a-copy" : "stale-round");
       return;
     }
-    // After the release nothing may be logged; the next primary asks again.
+    // After the release nothing may be logged; the next primary repeats the request.
     if (this.#released !== undefined) return;
     progress.recordContact(now, true);
     progress.hasListedLost = true;

@@ -22,12 +22,12 @@ export class ReplicaProgress {
   /** Whether the replica has listed the changes that only it has; see lost-changes.ts. */
   hasListedLost = false;
   state: ReplicaProgressStatus["state"] = "probing";
-  /** The round of the last resume that was answered; 0 means none yet. */
+  /** The round of the last resume that the primary responded to; 0 means none yet. */
   round = 0;
   /** Whether a message of this round has confirmed that the response arrived. */
   confirmed = false;
   respondedAt: Instant | undefined;
-  /** Cumulative, and only what the replica itself reported at this epoch. */
+  /** The cumulative ack, as reported by the replica itself in this epoch. */
   acked: Sequence = noSequence;
   /** The last sequence acked, or staged by a rewinding replica. */
   received: Sequence = noSequence;
@@ -189,7 +189,7 @@ export class ReplicaProgress {
     this.#progressAt = after(this.#progressAt, gap);
   }
 
-  /** Whether a message stayed unanswered, or its acks made no progress, for `timeout`. */
+  /** Whether the replica has been unresponsive, or its acks have stalled, for `timeout`. */
   overdue(last: Sequence, timeout: Duration, now: Instant): boolean {
     const isUnresponsive = this.#requestedAt !== undefined && now - this.#requestedAt > timeout;
     return isUnresponsive || (this.acked < last && now - this.#progressAt > timeout);

@@ -46,7 +46,7 @@ export type FullReason =
   | "staging-too-large"
   /** It was restored without some of its evictable items. */
   | "partial-checkpoint"
-  /** A record could not be applied: an alarm. */
+  /** A record could not be applied, which raises an alarm. */
   | "cannot-apply"
   /** Its node needs the memory for other replicas. */
   | "no-room";
@@ -72,7 +72,7 @@ export type ReplicaEvent =
   | { readonly kind: "lost-keys-invalidated"; readonly by: Member; readonly count: number }
   /** The primary proposes to continue without this replica. */
   | { readonly kind: "lagging"; readonly member: Member; readonly acked: Sequence }
-  /** The epoch's sequences run out: the shard needs a new epoch. */
+  /** The epoch's sequences are nearly exhausted: the shard needs a new epoch. */
   | { readonly kind: "epoch-nearly-full" };
 
 /** A message that was ignored, and why. */
@@ -86,7 +86,7 @@ export type Dropped = {
 /**
  * The effects since the last call. The driver
  *
- * 1. checks its lease, then answers or fails the requests that wait for {@link Replica.acked};
+ * 1. checks its lease, then completes or fails the requests that wait for {@link Replica.acked};
  * 2. puts `released`, if present, into every heartbeat until the shard's epoch changes;
  * 3. sends `proposals` and `lossReports` to the control plane (the replica repeats lost proposals,
  *    but the driver must retry a loss report until it is applied);
@@ -112,7 +112,7 @@ export type ReplicaPosition = {
   readonly complete: boolean;
 };
 
-/** One replica as its primary sees it. */
+/** The primary's view of one replica. */
 export type ReplicaProgressStatus = {
   readonly member: Member;
   readonly acked: Sequence;

@@ -8,7 +8,7 @@ import type { Sequence } from "../model/ids.js";
 import type { RecordPart, StreamRecord } from "./message.js";
 import { decodeStreamRecord } from "./stream-record.js";
 
-/** The primary's side. It keeps the record's bytes, even if the log drops them meanwhile. */
+/** The primary's side. It retains the record's bytes, even if the log drops them meanwhile. */
 export class OutgoingRecord {
   readonly sequence: Sequence;
   readonly #encoded: Uint8Array;
@@ -39,7 +39,7 @@ export class OutgoingRecord {
     return { sequence: this.sequence, offset, total: this.#encoded.length, bytes };
   }
 
-  /** Returns whether that is progress. */
+  /** Records the bytes that the replica has acknowledged. Returns whether the count advanced. */
   recordReceived(bytes: number): boolean {
     if (bytes <= this.#received || bytes > this.#sent) return false;
     this.#received = bytes;
@@ -58,7 +58,7 @@ export class IncomingRecord {
     this.#encoded = new Uint8Array(total);
   }
 
-  /** Returns false if an earlier part is missing. A repeated one changes nothing. */
+  /** Returns false if an earlier part is missing. Duplicates are harmless. */
   add({ offset, total, bytes }: RecordPart): boolean {
     const end = offset + bytes.length;
     if (offset > this.received || total !== this.#encoded.length || end > total) return false;

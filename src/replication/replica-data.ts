@@ -17,7 +17,7 @@ import { ShardClock } from "./shard-clock.js";
 /** The latest records that a new shard keeps for change subscribers. */
 const inheritedRecordsMax = 1024;
 
-/** A replica of a shard. `cursor` = `walkEnd` when it is complete. */
+/** A replica of a shard. `cursor` equals `walkEnd` when it is complete. */
 export class ReplicaData {
   readonly self: Member;
   readonly store: ShardStore;
@@ -52,7 +52,7 @@ export class ReplicaData {
   beganStale = false;
   /**
    * Whether it lacks evictable items that other replicas at its sequence may have, because its
-   * checkpoint was cut short or did not fit into memory.
+   * checkpoint was truncated or did not fit into memory.
    */
   isPartial = false;
   /** Whether the store has the recovered items with which the shard's cold start begins. */

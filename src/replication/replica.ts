@@ -412,7 +412,7 @@ export class Replica {
     return sharedWithReader(this.#data, epoch, sequence);
   }
 
-  /** The shard's time now, whole milliseconds. */
+  /** The current shard time, in whole milliseconds. */
   shardTime(now: Instant): ShardTime {
     return this.#data.clock.now(now);
   }

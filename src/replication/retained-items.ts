@@ -29,7 +29,7 @@ export class RetainedItems {
     this.#until = after(now, timeoutMs);
   }
 
-  /** The range at a hash; "awaited" while it may still come, undefined if it will not. */
+  /** The listed range with this hash; "awaited" while its list may still arrive, else undefined. */
   at(hash: number, now: Instant): HeldRange | "awaited" | undefined {
     while (this.#ranges[0] !== undefined && this.#ranges[0].to <= hash) this.#ranges.shift();
     const [next] = this.#ranges;

@@ -11,7 +11,7 @@ import type { ReplicaData } from "./replica-data.js";
 import type { ResolvedSettings } from "./settings.js";
 import { type LostSuffix, lostSuffix, Staging } from "./staging.js";
 
-/** Unanswered fetches before the replica reports its position again. */
+/** The number of fetch timeouts after which the replica reports its position again. */
 const unansweredFetchesMax = 3;
 
 /** The state of a rewind after a message; a `FullReason` means that the replica cannot rewind. */
@@ -32,7 +32,7 @@ export class Rewind {
   readonly #settings: () => ResolvedSettings;
   readonly #sendFetch: RewindOptions["sendFetch"];
   #staging: Staging | undefined;
-  /** When the unanswered fetch was sent; undefined means none. */
+  /** When the outstanding fetch was sent; undefined means none. */
   #requestedAt: Instant | undefined;
   #unanswered = 0;
 
@@ -85,7 +85,7 @@ export class Rewind {
     return staging.addRecords(message) ? this.#resume(staging, now) : "gap";
   }
 
-  /** Retries an unanswered request. Returns false after too many attempts. */
+  /** Retries a request that timed out. Returns false after too many attempts. */
   tick(now: Instant): boolean {
     if (this.#requestedAt === undefined || now - this.#requestedAt < this.#settings().retryMs)
       return true;
@@ -142,7 +142,7 @@ export class Rewind {
     else this.#outbox.record({ kind: "loss-uncounted", fromEpoch: led.epoch });
   }
 
-  /** Asks for the next keys, or finally for the tables, unless a response is awaited. */
+  /** Requests the next keys, or finally the tables, unless a request is outstanding. */
   #resume(staging: Staging, now: Instant): RewindStep {
     if (staging.tooLarge) return "staging-too-large";
     if (staging.complete) return "complete";

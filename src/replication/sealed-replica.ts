@@ -66,7 +66,7 @@ export type Records = Extract<ReturnType<typeof part.decode>, { kind: "records" 
 /** The state, apart from the store, with which a new process restores a replica. */
 export type RestoredReplica = Head & {
   readonly log: Records;
-  /** How many invalid items were left out; see model/invalid-items.ts. */
+  /** How many invalid items were dropped; see model/invalid-items.ts. */
   readonly dropped: number;
   /** See {@link ReplicaData.isPartial}. */
   readonly isPartial: boolean;

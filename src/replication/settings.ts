@@ -7,7 +7,7 @@ import { limits } from "../model/limits.js";
 export type ReplicationSettings = {
   /** A backup without an ack for this long is proposed for removal from the in-sync set. */
   readonly inSyncTimeoutMs: Duration;
-  /** How often an unanswered resume, fetch or in-sync proposal is repeated. Default 200. */
+  /** The retry interval of a resume, fetch or in-sync proposal. Default 200. */
   readonly retryMs?: Duration;
   /** How often an idle primary sends its position to its replicas. Default 200. */
   readonly heartbeatMs?: Duration;

@@ -5,23 +5,23 @@ import type { Instant } from "../base/time.js";
 import { type ShardTime, shardTime } from "../model/ids.js";
 
 /**
- * This replica's estimate of the shard's time. At a primary, which receives no other time, it never
- * goes back.
+ * This replica's estimate of the shard's time. At a primary, which receives no other time, it is
+ * monotonic.
  */
 export class ShardClock {
   /** The latest shard time received, and its local arrival time. */
   #base = 1;
   #at: Instant | undefined;
 
-  /** The shard's time now, whole milliseconds, at least 1 (0 means "never" in an expiry). */
+  /** The current shard time in whole milliseconds, at least 1 (0 means "never" in an expiry). */
   now(now: Instant): ShardTime {
     return shardTime(Math.floor(this.#estimate(now)));
   }
 
   /**
-   * Takes the current primary's time, even if it is behind the estimate. Otherwise a replica with a
-   * faster clock, or whose primary's machine slept, would stay ahead forever, and items would
-   * expire early once it takes over ⚑.
+   * Adopts the current primary's time, even if it is behind the estimate. Otherwise a replica with
+   * a faster clock, or whose primary's machine was suspended, would stay ahead forever, and items
+   * would expire early once it takes over ⚑.
    */
   receive(time: ShardTime, now: Instant): void {
     // ⚑ shard-time-is-primarys

@@ -69,8 +69,8 @@ export function lostSuffix(data: ReplicaData, common: Sequence): LostSuffix | un
 }
 
 /**
- * Whether a client may have got an OK for a new value that is lost, so that the value before it is
- * stale. A set that waits for all in-sync replicas got no OK, since one of them lacks it ⚑:
+ * Whether a lost write may have been acknowledged to its client, which makes the previous value
+ * stale. A set that waits for all in-sync replicas was not, since one of them lacks it ⚑:
  * invalidating its key would discard the in-sync value acknowledged before it.
  */
 function mayHaveBeenAcked(record: StreamRecord["record"]): boolean {

@@ -55,7 +55,7 @@ export class PlainCommands {
     return end >= 0;
   }
 
-  /** Reads a string's length. Returns where its bytes end; −1 if it is not there. */
+  /** Reads a string's length. Returns where its bytes end; −1 if it is incomplete or malformed. */
   #string(view: DataView, start: number, limit: number): number {
     if (start >= limit || view.getUint8(start) !== dollar) return -1;
     const stop = Math.min(limit, start + 1 + lengthDigitsMax);

@@ -72,7 +72,7 @@ export class ReplyParser {
     this.#length += chunk.length;
   }
 
-  /** The next whole reply. @throws {ProtocolError} when the bytes are not valid replies */
+  /** The next complete reply. @throws {ProtocolError} when the bytes are not valid replies */
   next(): Uint8Array | undefined {
     const bytes = this.#buffer.subarray(0, this.#length);
     while (this.#missing > 0) {
@@ -88,7 +88,7 @@ export class ReplyParser {
   }
 }
 
-/** The content of one whole reply. */
+/** Parses one complete reply. */
 export function parseReply(reply: Uint8Array): ParsedReply {
   let at = 0;
   const value = (): ParsedReply => {

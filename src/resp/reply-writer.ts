@@ -7,7 +7,7 @@ import { CacheError } from "../model/cache-error.js";
 import { limits } from "../model/limits.js";
 import { ok, type Reply } from "./reply.js";
 
-/** The version of the protocol that a client speaks. */
+/** A client's RESP version. */
 export type RespVersion = 2 | 3;
 
 /** Replies are written consecutively into chunks of this size. */
@@ -27,7 +27,7 @@ const okWord = 0x0d4b4f2b;
 const nulls = { 2: utf8("$-1\r\n"), 3: utf8("_\r\n") } as const;
 const noLists = { 2: utf8("*-1\r\n"), 3: utf8("_\r\n") } as const;
 
-/** Collects replies until they are taken. */
+/** Buffers encoded replies until the caller drains them. */
 export class ReplyWriter {
   version: RespVersion = 2;
   bytesMax: number;
@@ -37,17 +37,17 @@ export class ReplyWriter {
   #start = 0;
   #end = 0;
 
-  /** @param bytesMax how many bytes it may hold at once */
+  /** @param bytesMax the limit on buffered bytes */
   constructor(bytesMax: number = Number.POSITIVE_INFINITY) {
     this.bytesMax = bytesMax;
   }
 
-  /** Bytes that were written and not taken. */
+  /** The number of buffered bytes. */
   get length(): number {
     return this.#end - this.#start;
   }
 
-  /** Everything written since the last call. The bytes are not changed any more. */
+  /** Drains the buffer. The returned bytes are never modified afterwards. */
   take(): Uint8Array {
     const taken = new Uint8Array(this.#buffer, this.#start, this.length);
     this.#start = this.#end;
@@ -62,7 +62,7 @@ export class ReplyWriter {
     return taken;
   }
 
-  /** Bytes that are already encoded. */
+  /** Appends bytes that are already encoded. */
   encoded(source: DataView, start: number, length: number): void {
     this.#reserve(length);
     copyRange(this.#view, this.#end, source, start, length);
@@ -70,8 +70,7 @@ export class ReplyWriter {
   }
 
   /**
-   * Passes on as many bytes as the consumer accepts; it must not retain them. Its memory is then
-   * used again.
+   * Writes as many bytes as the consumer accepts. It must not retain them: the buffer is reused.
    */
   offer(to: { writeNow(bytes: Uint8Array, start: number, length: number): number }): void {
     const taken = to.writeNow(this.#bytes, this.#start, this.length);
@@ -107,7 +106,7 @@ export class ReplyWriter {
     else this.#line(0x3a, String(value));
   }
 
-  /** A string, which is `source[start, start + length)`. */
+  /** Writes `source[start, start + length)` as a bulk string. */
   bulk(source: Uint8Array, start = 0, length: number = source.length): void {
     this.#head(0x24, length, length);
     copyBytes(this.#bytes, this.#end, source, start, start + length);
@@ -297,7 +296,7 @@ export function encodeReplies(
   return encoded;
 }
 
-/** Reused for the rest of its buffer, unless it has failed or holds a large one. */
+/** A cached writer, whose remaining buffer is reused. Dropped after a failure or a large reply. */
 let idleWriter: ReplyWriter | undefined;
 
 /** Ends every error that a smaller read would avoid. Nodes of all versions match on this text. */

@@ -15,7 +15,7 @@ export type Reply =
   | Uint8Array
   | string
   | readonly Reply[]
-  /** A short word such as OK. */
+  /** A simple string, such as OK. */
   | { readonly kind: "status"; readonly text: string }
   | ErrorReply
   /** Sent as a flat array of keys and values in RESP2. */
@@ -36,7 +36,7 @@ export type Reply =
   | { readonly kind: "no-list" }
   /** An unsolicited message. Sent as an array in RESP2. */
   | { readonly kind: "push"; readonly items: readonly Reply[] }
-  /** Bytes that were encoded for this client before. */
+  /** A reply that is already encoded for this client. */
   | { readonly kind: "encoded"; readonly bytes: Uint8Array };
 
 export const ok: Reply = { kind: "status", text: "OK" };

@@ -41,7 +41,7 @@ export class RequestParser {
   readonly starts: number[] = [];
   readonly ends: number[] = [];
   count = 0;
-  /** Why the request that {@link next} found cannot be served: it was too long to be kept. */
+  /** Why the request that {@link next} found is rejected: it exceeded a size limit. */
   refusal: string | undefined;
   /** Whether the client has authenticated. Unauthenticated clients may send only short requests. */
   isTrusted = true;
@@ -98,7 +98,7 @@ export class RequestParser {
     return this.#end;
   }
 
-  /** The requests up to this position were read by another parser. */
+  /** Skips the requests up to this position, which another parser has read. */
   skipTo(at: number): void {
     this.#from = at;
     this.#at = at;
@@ -172,7 +172,7 @@ export class RequestParser {
 
   /**
    * Finds the next request. Returns false if it has not arrived completely.
-   * @throws {ProtocolError} when there can be no further request
+   * @throws {ProtocolError} when the input is malformed
    */
   next(): boolean {
     // Command handlers may retain the arguments.

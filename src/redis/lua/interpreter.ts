@@ -99,7 +99,7 @@ type Tables = { luaH_setfrom(state: LuaState, table: Table, key: object, value: 
 const instructionBatch = 100;
 /** Bytes of strings that count as one instruction. */
 const bytesPerInstruction = 256;
-/** Elements that the library `table` reads or writes in the time of one instruction. */
+/** The number of `table` library element accesses that count as one instruction. */
 const elementsPerInstruction = 4;
 
 /** The cost, in instructions, of converting a fractional number to text. */
@@ -134,7 +134,7 @@ export function pushCpuSeconds(state: LuaState): number {
 export function numberText(value: number, precision = 14): string {
   const isShort = Number.isInteger(value) && Math.abs(value) < 10 ** precision;
   if (isShort && !Object.is(value, -0)) return String(value);
-  // Exact digits take some microseconds.
+  // Exact formatting takes a few microseconds.
   spendInstructions(instructionsPerFraction);
   return formatNumber(value, { kind: "g", flags: "", precision }, 0);
 }
@@ -142,7 +142,7 @@ export function numberText(value: number, precision = 14): string {
 function load(): { readonly lua: Lua; readonly lauxlib: Auxiliary; readonly lualib: LuaLibraries } {
   const require = createRequire(import.meta.url);
   const before = process.env["FENGARICONF"];
-  // Otherwise an integer with a fraction of zero would be written as 3.0.
+  // Otherwise an integral float would be formatted as "3.0" instead of "3".
   process.env["FENGARICONF"] = JSON.stringify({ LUA_COMPAT_FLOATSTRING: true });
   // These two modules depend on each other, and load only in this order.
   require("fengari/src/defs.js");

@@ -25,7 +25,7 @@ function extreme(isBeyond: (one: number, other: number) => boolean): Run {
   };
 }
 
-/** In two steps, since the power alone may overflow a double. */
+/** Scales in two steps, since the power alone may overflow a double. */
 function timesPowerOfTwo(value: number, exponent: number): number {
   const half = Math.trunc(exponent / 2);
   return value * 2 ** half * 2 ** (Math.trunc(exponent) - half);
@@ -35,7 +35,7 @@ const frexp: Run = (state) => {
   const value = lauxlib.luaL_checknumber(state, 1);
   const hasParts = value !== 0 && Number.isFinite(value);
   let exponent = hasParts ? Math.floor(Math.log2(Math.abs(value))) : 0;
-  // The logarithm is rounded.
+  // Correct for rounding in the logarithm.
   while (hasParts && Math.abs(timesPowerOfTwo(value, -exponent)) >= 1) exponent++;
   lua.lua_pushnumber(state, timesPowerOfTwo(value, -exponent));
   lua.lua_pushnumber(state, exponent);

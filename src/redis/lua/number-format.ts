@@ -15,7 +15,7 @@ export function isNumberKind(kind: string): boolean {
   return kind !== "" && "diuoxXeEfgG".includes(kind);
 }
 
-/** The number, at least `width` characters long. */
+/** Formats a number, padded to at least `width` characters. */
 export function formatNumber(value: number, conversion: Conversion, width: number): string {
   const { kind, flags, precision } = conversion;
   const isWhole = bases[kind] !== undefined;
@@ -65,7 +65,7 @@ function fixed(size: number, decimals: number): string {
   return withPoint(scaled(size, decimals).toString(), decimals);
 }
 
-/** The digits, and the exponent with its letter. */
+/** Returns the mantissa and the exponent suffix, such as "e+05". */
 function scientific(size: number, decimals: number): [string, string] {
   // This many digits are never rounded up to the next power of ten.
   let exponent = Number(size.toExponential(20).split("e")[1]);

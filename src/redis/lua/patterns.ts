@@ -61,7 +61,7 @@ function isOfClass(byte: number, letter: number): boolean {
   return named(byte) === isLower(letter);
 }
 
-/** Looks for one pattern in one text. */
+/** Matches one pattern against one string. */
 export class PatternSearch {
   readonly #text: Uint8Array;
   readonly #pattern: Uint8Array;
@@ -78,7 +78,7 @@ export class PatternSearch {
 
   /**
    * Matches the pattern at exactly this offset.
-   * @param from where the pattern begins: 1 to leave out a `^`
+   * @param from where the pattern begins: 1 to skip a `^`
    * @returns the end of the match, or undefined if there is no match here
    * @throws {PatternError} when the pattern is invalid
    */
@@ -159,7 +159,7 @@ export class PatternSearch {
     }
     if (pattern[at] !== openSet) return at + 1;
     let end = at + (pattern[at + 1] === caret ? 2 : 1);
-    // A bracket that comes first belongs to the set.
+    // A leading closing bracket is a literal member of the set.
     do {
       if (end >= pattern.length) throw new PatternError("malformed pattern (missing ']')");
       end += pattern[end] === percent ? 2 : 1;

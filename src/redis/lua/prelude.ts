@@ -2,8 +2,8 @@
 // share it, since creating it takes longer than most of them run. As in Redis, it is read-only.
 
 /**
- * Lua code that is given libraries by name, `setSealed(table, isSealed)` and `spendError()`. It
- * returns a function from `KEYS` and `ARGV` to the environment of the next script.
+ * Lua code that receives libraries by name, `setSealed(table, isSealed)` and `spendError()`. It
+ * returns a function that takes `KEYS` and `ARGV` and returns the next script's environment.
  */
 export const prelude = `
 local libraries, setSealed, spendError = ...
@@ -102,7 +102,7 @@ setmetatable(env, {
 })
 
 return function(keys, arguments)
-  -- Each script begins with the same random numbers, whatever others asked for.
+  -- Each script gets the same random sequence, regardless of earlier scripts.
   math.randomseed(0)
   setSealed(env, false)
   rawset(env, "KEYS", keys)

@@ -132,7 +132,7 @@ class Interpreter {
   }
 }
 
-/** Created at the first script, which takes some milliseconds. */
+/** Created lazily, since that takes a few milliseconds. */
 let interpreter: Interpreter | undefined;
 
 /** Checks a script. @throws {CommandError} when it is not valid Lua */
@@ -221,7 +221,7 @@ function pushLibraries(state: LuaState): void {
   }
 }
 
-/** The error of a script: what it raised, or a message of Lua. */
+/** Converts the value that a script raised, or a Lua runtime error, to a command error. */
 function failureAt(state: LuaState, sha: string): CommandError {
   const raised = replyAt(state, -1, { version: 2 });
   if (isError(raised)) return new CommandError(raised.text);

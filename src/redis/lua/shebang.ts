@@ -27,7 +27,7 @@ export function isForUpstash(source: Uint8Array): boolean {
   return source[0] === 0x23 && end > 0 && fromUtf8(source.subarray(0, end)).includes(keyLocking);
 }
 
-/** @throws {CommandError} when the line names something unknown */
+/** @throws {CommandError} when the line has an unknown engine, option or flag */
 export function headOf(source: Uint8Array): ScriptHead {
   if (source[0] !== 0x23 || source[1] !== 0x21) return { body: source, isRead: false };
   const end = source.indexOf(newline);

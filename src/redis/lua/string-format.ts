@@ -46,7 +46,7 @@ function converted(state: LuaState, index: number, conversion: Conversion, width
   return flags.includes("-") ? text.padEnd(width) : text.padStart(width);
 }
 
-/** Unlike Lua 5.1, it takes any value, as `tostring` does. */
+/** Unlike Lua 5.1, accepts any value, as `tostring` does. */
 function textArgument(state: LuaState, index: number): string {
   lauxlib.luaL_checkany(state, index);
   const bytes = lauxlib.luaL_tolstring(state, index) ?? emptyBytes;

@@ -18,7 +18,7 @@ const floats: Readonly<Record<string, number>> = { f: 4, d: 8 };
 
 const formatMax = 4096;
 
-/** The fields of a format. */
+/** Parses the format string in the first argument. */
 function fieldsOf(state: LuaState): Field[] {
   const format = Buffer.from(lua.lua_tostring(state, 1) ?? emptyBytes).toString("latin1");
   if (format.length > formatMax) return failLua(state, "the format is too long");
@@ -122,7 +122,7 @@ function unpack(state: LuaState): number {
     at += field.padding(at);
     let { size } = field;
     if (field.kind === "text" && size === 0) {
-      // The number before it is its length.
+      // For "c0", the previously unpacked number is the length.
       if (lua.lua_type(state, -1) !== lua.LUA_TNUMBER) {
         return failLua(state, "format 'c0' needs a previous size");
       }

@@ -1,6 +1,6 @@
 // Replaces the interpreter's slowest functions: those that shrink its stack with `delete`, which
-// calls into V8's runtime, and its tables, which each allocate two Maps and are traversed in
-// another order than Lua's. Hot path: bench:mix.
+// calls into V8's runtime, and its tables, which each allocate two Maps and are traversed in a
+// different order than Lua's. Hot path: bench:mix.
 
 type Value = {
   type: number;
@@ -79,7 +79,7 @@ class Entries {
     }
   }
 
-  /** It deletes only keys that are present. */
+  /** The interpreter deletes only keys that are present. */
   delete(key: unknown): void {
     this.size--;
     if (this.isListed(key)) this.list[key - 1] = undefined;
@@ -116,7 +116,10 @@ class RemovedKeys {
   }
 }
 
-/** It has the fields that the interpreter expects of its own tables, and `isSealed`. */
+/**
+ * A replacement table with the fields that the interpreter expects of its own tables, and
+ * `isSealed`.
+ */
 export class Table {
   readonly id: number;
   readonly strong = new Entries();
@@ -135,7 +138,7 @@ export class Table {
     this.id = id;
   }
 
-  /** True only if it has no keys but integers. */
+  /** Whether all entries are in the array part. */
   get isList(): boolean {
     return !this.strong.others?.size;
   }
@@ -156,7 +159,7 @@ function lowerTop(state: State, top: number): void {
   state.top = top;
 }
 
-/** Must run before the interpreter's libraries are loaded, which keep the functions they find. */
+/** Must run before the interpreter's libraries are loaded, which capture these functions. */
 export function tuneInterpreter(require: NodeJS.Require): void {
   const tables = require("fengari/src/ltable.js") as Tables;
   Object.setPrototypeOf(Table.prototype, tables.Table.prototype);

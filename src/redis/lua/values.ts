@@ -126,7 +126,7 @@ function pushList(state: LuaState, items: readonly Reply[], mode: ScriptMode): v
   }
 }
 
-/** The value at an index of the stack, as a reply. Numbers lose their fraction. */
+/** The value at an index of the stack, as a reply. Numbers are truncated to integers. */
 export function replyAt(state: LuaState, index: number, mode: ScriptMode, depth = 0): Reply {
   makeRoom(state);
   switch (lua.lua_type(state, index)) {
@@ -172,7 +172,7 @@ function pushField(state: LuaState, index: number, name: Uint8Array): number {
   return lua.lua_rawget(state, index);
 }
 
-/** A table with a field that names its kind; undefined if it has none. */
+/** Converts a table with a type field, such as `err` or `map`; undefined if it has none. */
 function taggedAt(
   state: LuaState,
   index: number,
@@ -192,7 +192,7 @@ function taggedAt(
   return undefined;
 }
 
-/** The value on top of the stack, which a table has under this name. */
+/** Converts the value of a type field, which is on top of the stack. */
 function taggedReply(
   state: LuaState,
   tag: (typeof tagNames)[number],

@@ -23,7 +23,7 @@ export class NotCopyable extends Error {
 export const partArgsMax = 2000;
 export const partBytesMax = 1024 * 1024;
 
-/** Commands that add elements, each of which has one or more arguments. */
+/** Batches elements into commands. Each element has one or more arguments. */
 export function* inParts(name: string, elements: Iterable<readonly Arg[]>): Iterable<Part> {
   let args: Arg[] = [];
   let bytes = 0;

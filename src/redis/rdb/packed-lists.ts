@@ -5,7 +5,7 @@ import { DamagedFile } from "./rdb-input.js";
 
 const endMark = 0xff;
 
-/** Since Redis 7, and in streams since Redis 5. */
+/** Decodes a listpack, used since Redis 7, and in streams since Redis 5. */
 export function listpack(bytes: Buffer): Buffer[] {
   return checked("listpack", () => {
     const entries: Buffer[] = [];
@@ -40,7 +40,7 @@ function listpackEntry(bytes: Buffer, at: number): readonly [entry: Buffer, size
 
 const ziplistWidths: Readonly<Record<number, number>> = { 192: 2, 208: 4, 224: 8, 240: 3, 254: 1 };
 
-/** Before Redis 7. */
+/** Decodes a ziplist, used before Redis 7. */
 export function ziplist(bytes: Buffer): Buffer[] {
   return checked("ziplist", () => {
     const entries: Buffer[] = [];
@@ -67,7 +67,7 @@ export function ziplist(bytes: Buffer): Buffer[] {
   });
 }
 
-/** A small hash before Redis 2.6: its fields and values in turn. */
+/** Decodes a zipmap, used for small hashes before Redis 2.6. Fields and values alternate. */
 export function zipmap(bytes: Buffer): Buffer[] {
   return checked("zipmap", () => {
     const entries: Buffer[] = [];

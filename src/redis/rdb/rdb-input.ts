@@ -25,7 +25,7 @@ const crcRows = crcTable();
 
 export class RdbInput {
   readonly size: number;
-  /** The time in milliseconds since 1970, since commands take relative times. */
+  /** Returns Unix time in milliseconds, for converting absolute times to relative ones. */
   readonly wall: () => number;
   readonly #source: RdbSource;
   readonly #expandedBytesMax: number;
@@ -124,7 +124,7 @@ export class RdbInput {
   }
 }
 
-/** LZF: runs of literal bytes, and references to what was produced before. */
+/** Decompresses LZF, which consists of literal runs and back references. */
 function decompressLzf(packed: Buffer, size: number): Buffer {
   const bytes = Buffer.allocUnsafe(size);
   let filled = 0;
@@ -154,7 +154,7 @@ function damagedCompression(): DamagedFile {
   return new DamagedFile("malformed compressed string");
 }
 
-/** The low and the high half for each byte. */
+/** The CRC-64 lookup table, with each entry split into its low and high 32 bits. */
 function crcTable(): Int32Array {
   const polynomial = 0x95ac9329ac4bc9b5n;
   const table = new Int32Array(512);

@@ -7,7 +7,7 @@ export class RdbOutput {
   readonly #buffer = Buffer.allocUnsafe(bufferBytes);
   #at = 0;
 
-  /** @param sink must not keep the bytes */
+  /** @param sink must not retain the bytes */
   constructor(sink: (bytes: Uint8Array) => void) {
     this.#sink = sink;
   }

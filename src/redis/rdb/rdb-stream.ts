@@ -97,7 +97,8 @@ function consumersIn(input: RdbInput, form: number): Pick<ConsumerGroup, "consum
     consumers.push(consumer);
     readClaims(consumer);
   }
-  // Entries that XNACK released have no consumer. Others can claim them from this one.
+  // Entries that XNACK released have no consumer. Assign a placeholder, so that they can be
+  // claimed.
   if (form >= 5) readClaims("released");
   return { consumers, pending };
 }

@@ -13,7 +13,7 @@ import { intset, listpack, ziplist, zipmap } from "./packed-lists.js";
 import { DamagedFile, memorySource, RdbInput } from "./rdb-input.js";
 import { streamIn } from "./rdb-stream.js";
 
-/** From type 22 on, the same number means one thing to Redis and another to Valkey. */
+/** Type numbers from 22 on differ between Redis and Valkey. */
 export type Vendor = "Redis" | "Valkey";
 
 /** @throws {NotCopyable} after it has read the whole value */
@@ -30,7 +30,7 @@ function* grouped(args: readonly Buffer[], size: number): Iterable<Buffer[]> {
   for (let at = 0; at < args.length; at += size) yield args.slice(at, at + size);
 }
 
-/** A collection in one string, with this many arguments for each element. */
+/** Reads a collection packed into one string, with `size` entries per element. */
 function packed(name: string, unpack: (bytes: Buffer) => Buffer[], size: number): ValueReader {
   return function* (input) {
     const elements = [...grouped(unpack(input.string()), size)];

@@ -36,7 +36,7 @@ export function isPlaceholder(part: Part): boolean {
 /** Call `entry` for each entry in ID order, then `end`. */
 export class StreamContent {
   readonly #groups: readonly ConsumerGroup[];
-  /** The pending IDs that are still ahead, highest first. */
+  /** The pending IDs not yet reached, highest first. */
   readonly #ahead: { readonly id: string; readonly rank: bigint }[];
   /** Placeholders before the first entry are trimmed, since XDEL would change the groups' lag. */
   #trimmed = 0;

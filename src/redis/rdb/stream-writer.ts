@@ -11,7 +11,7 @@ import type { Stream, StreamEntry } from "../types/streams/stream.js";
 import { idBytes, lowestId, msOf, type StreamId } from "../types/streams/stream-id.js";
 import type { RdbOutput } from "./rdb-output.js";
 
-/** A collection that may be larger than what one view of the items is allowed to read. */
+/** A collection that is read in batches, since it may exceed one `Items` view's work limit. */
 export type StoredValue = {
   readonly key: Uint8Array;
   /** A new view of the same items. */

@@ -15,8 +15,8 @@ export class CommandError extends Error {
 }
 
 /**
- * Rejects what Redis would serve. Unlike a {@link CommandError} it undoes the whole step, since the
- * other commands of a transaction or script rely on this one.
+ * The error for a request that Redis would accept. Unlike a {@link CommandError} it rolls back the
+ * whole step, since the other commands of a transaction or script rely on this one.
  * @param text begins with the error's prefix
  */
 export function unsupported(text: string): CacheError {
@@ -35,7 +35,7 @@ export function requireLength(bytes: number, text: string): void {
   throw bytes > redisStringBytesMax ? new CommandError(text) : unsupported(text);
 }
 
-/** The text of an error reply. Errors of commands have their prefix already. */
+/** Adds an error prefix such as ERR, unless the message already has one. */
 export function withPrefix(message: string, prefix: string): string {
   return /^-?[A-Z][A-Z0-9_]+ /.test(message) ? message : `${prefix} ${message}`;
 }
@@ -142,7 +142,7 @@ export function integerOf(arg: Uint8Array | undefined): number {
   return shortInteger(arg) ?? Number(bigintOf(arg));
 }
 
-/** Redis' error text for a request that is too short or too long. */
+/** Redis' error text for a wrong number of arguments. */
 export function wrongArity(name: string): string {
   return `ERR wrong number of arguments for '${name}' command`;
 }

@@ -34,7 +34,7 @@ export function lengthOf({ size, length = size }: Elements<unknown>): number {
 export type ScanPart = {
   readonly index: number;
   readonly count: number;
-  /** 0 means that nothing is left. */
+  /** The next cursor; 0 ends the scan. */
   readonly next: number;
 };
 

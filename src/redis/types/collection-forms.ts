@@ -28,7 +28,7 @@ export type CollectionForm<Any extends Elements<unknown>, Whole extends Any> = {
   readonly encode: (whole: Whole) => Uint8Array;
   /** @param now shard time */
   readonly open: (trees: Trees, now: number) => Any;
-  /** Writes a whole collection into new trees. */
+  /** Writes an inline collection into new trees. */
   readonly fill: (trees: Trees, whole: Whole) => void;
   /** Whether a value must stay inline although pages would be faster. */
   readonly staysInline?: (value: Uint8Array, size: number) => boolean;

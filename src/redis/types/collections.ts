@@ -43,7 +43,7 @@ export function isPaged(value: Uint8Array): boolean {
   return ((value[mark.length] ?? 0) & paged) !== 0;
 }
 
-/** Whether an item expires with its last element, whatever the time to live of its key is. */
+/** Whether an item expires with its last element, regardless of its key's TTL. */
 export function expiresWithElements(value: Uint8Array): boolean {
   return kindOf(value) === "hash" && ((value[mark.length] ?? 0) & expiring) !== 0;
 }

@@ -22,11 +22,11 @@ const cellsPerAxis = 2 ** bitsPerAxis;
 /** In meters. This must match Redis's constant for distances to agree. */
 const earthRadius = 6_372_797.560856;
 const radiansPerDegree = Math.PI / 180;
-/** Cells that cover an area: more of them fit it better, and each costs two searches. */
+/** The maximum cells that cover an area. More give a tighter fit, but each costs two searches. */
 const coverMax = 16;
 const alphabet = "0123456789bcdefghjkmnpqrstuvwxyz";
 
-/** The finest cell of an axis that reaches from −max to max. */
+/** The full-precision cell index on an axis from −max to max. */
 function cellOf(degrees: number, max: number): number {
   const cell = Math.floor(((degrees + max) / (2 * max)) * cellsPerAxis);
   return Math.min(Math.max(cell, 0), cellsPerAxis - 1);
@@ -98,7 +98,7 @@ export function distanceWithin(centre: Point, shape: Shape, point: Point): numbe
   return distanceOf(point, corner) > shape.width / 2 ? undefined : distanceOf(centre, point);
 }
 
-/** How many degrees a shape reaches in each direction. */
+/** A shape's extent from its center, in degrees. */
 function reachOf({ latitude }: Point, shape: Shape): Point {
   const north = ("radius" in shape ? shape.radius : shape.height / 2) / earthRadius;
   // Widens an angle by scaling its sine for the latitude; a half circle if out of range.

@@ -16,7 +16,7 @@ import { murmur64 } from "./murmur.js";
 
 const indexBits = 14;
 const registerCount = 2 ** indexBits;
-/** Bits of a hash that are left for the run of zeros. */
+/** The hash bits that remain for counting zeros. */
 const rankBits = 64 - indexBits;
 const seed = 0xadc8_3b19;
 
@@ -103,7 +103,7 @@ export class Sketch {
     return value;
   }
 
-  /** Undefined means the registers do not fit that form. */
+  /** Returns undefined if the registers do not fit the sparse encoding. */
   #sparse(): Uint8Array | undefined {
     const registers = this.#registers;
     const value = new Uint8Array(sparseBytesMax);
@@ -131,7 +131,7 @@ export class Sketch {
   }
 }
 
-/** Each changed register copies the value, so more elements than this are added by decoding it. */
+/** Each register update copies the value, so above this many elements the sketch is decoded. */
 const editsMax = 16;
 
 /**

@@ -101,7 +101,7 @@ export class Items {
   #charged: Uint8Array | undefined;
   /** The trees that were stored last, which the next command of a pipeline need not decode. */
   #stored: { readonly value: Uint8Array; readonly trees: Trees } | undefined;
-  /** Keys by the last command that has read or changed them; undefined means not tracked. */
+  /** The last command that read or changed each key; undefined if tracking is off. */
   readonly #read: Map<string, number> | undefined;
   readonly #changed: Map<string, number> | undefined;
 
@@ -148,10 +148,7 @@ export class Items {
     this.#changedByCommand?.get(textOf(key))?.events.push(event);
   }
 
-  /**
-   * For keys that only a command's options name. @throws {CacheError} when they are in different
-   * slots
-   */
+  /** Checks a key given in a command's options. @throws {CacheError} when the slots differ */
   requireSameSlot(key: Uint8Array, other: Uint8Array): void {
     if (!this.isOneSlot && slotOf(key) !== slotOf(other)) throw unsupported(crossSlot);
   }
@@ -288,7 +285,7 @@ export class Items {
     return { index: index + first, count: window.count };
   }
 
-  /** All elements that the command returns, or this part of them. */
+  /** The elements to return: all, or the current part of a multi-part reply. */
   all<E>(elements: Elements<E>): Iterable<E> {
     const { index, count } = this.returned(0, lengthOf(elements));
     return elements.from(index, count);
@@ -332,7 +329,7 @@ export class Items {
     return isPaged(value) ? this.#treesIn(key, value) : decoded(decodeStream, value);
   }
 
-  /** An empty stream stays, since it remembers its last id. */
+  /** An empty stream is not deleted, since it retains its last id. */
   putStreamTrees(key: Uint8Array, given: StreamTrees): void {
     let trees = given;
     if (trees instanceof WholeTrees) {
@@ -364,7 +361,7 @@ export class Items {
 
   /**
    * If all fields expire, the item expires with the last of them, so that empty hashes need no
-   * cleanup. Its value then remembers the time to live of the key.
+   * cleanup. Its value then stores the key's own TTL.
    * @param ownExpiry the key's new expiry, in shard time; 0 means never
    */
   #putExpiring(key: Uint8Array, hash: ExpiringHash, ownExpiry?: number): void {
@@ -528,7 +525,7 @@ export class Items {
     });
   }
 
-  /** The first read of a value copies it. */
+  /** Charges for the first read of a large value, which copies it. */
   #value(key: Uint8Array): Uint8Array | undefined {
     const value = this.#items.get(key)?.value;
     if (value === undefined || value.length < chargedBytesMin || value === this.#charged)
@@ -555,7 +552,7 @@ function keyExpiryOf({ value, expiresAt }: StepItem): number {
   return expiresWithElements(value) ? (decoded(decodePaged, value).keyExpiresAt ?? 0) : expiresAt;
 }
 
-/** Redis allows longer times than an item can have. */
+/** Clamps a TTL, since Redis allows longer ones than an item supports. */
 export function boundedTtl(ms: number): number {
   return Math.min(limits.ttlMsMax, Math.max(1, Math.round(ms)));
 }

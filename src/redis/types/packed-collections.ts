@@ -25,7 +25,7 @@ const searchesMax = 16;
 const scoreBytes = 8;
 const scoreView = new DataView(new ArrayBuffer(scoreBytes));
 
-/** An element is an optional score, a name and an optional value. Strings follow their lengths. */
+/** An element is an optional score, a name and an optional value. Strings are length-prefixed. */
 type Layout<Whole> = {
   readonly hasScore: boolean;
   readonly hasValue: boolean;
@@ -104,7 +104,7 @@ export class Packed<Whole extends Elements<unknown>> {
     const addedAt = start + this.firstAt - firstAt;
     const next = pooledBytes(addedAt + length + bytes.length - end);
     if (addedAt === start && next.length >= bytes.length) {
-      // Copying all of it needs no views.
+      // Copying the entire buffer avoids allocating views.
       next.set(bytes);
       if (start + length !== end && end < bytes.length) next.copyWithin(start + length, end);
     } else {
@@ -312,7 +312,7 @@ export class PackedScores extends PackedNames<SmallScores> implements Scores {
     return all.slice(index, index + count).map(({ at }) => at);
   }
 
-  /** The offset of the first (−1) or last (1) member, which is all that queues ask for. */
+  /** The offset of the first (−1) or last (1) member, the common case for queues. */
   #outermost(sign: number): number {
     let best = this.firstAt;
     let bestScore = this.#scoreAt(best);

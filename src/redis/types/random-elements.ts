@@ -48,7 +48,7 @@ export function sample<E>(
     if (element === undefined) work.spend(1, instead);
     else if (chosen.push(element) === wanted) break;
   }
-  // Each one is copied for the reply, however often it was chosen.
+  // The reply copies an element each time that it was chosen.
   if (all !== undefined) work.spendBytes(sizeOf(chosen));
   return chosen;
 }

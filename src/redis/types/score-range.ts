@@ -47,7 +47,7 @@ function scoreBound(arg: Uint8Array | undefined): Bound<number> {
   return { value: scoreOf(number, "ERR min or max is not a float"), isOpen };
 }
 
-/** Parses a lexicographic bound; undefined means unbounded. */
+/** Parses a lexicographic bound. "-" and "+" are unbounded. */
 function nameBound(arg: Uint8Array | undefined): Bound<string> | "-" | "+" {
   const text = arg === undefined ? "" : textOf(arg);
   if (text === "-" || text === "+") return text;

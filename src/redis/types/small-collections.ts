@@ -1,5 +1,5 @@
-// In-memory collections that are decoded whole: small ones, those of clusters that still run an
-// older release, and intermediate results.
+// Fully decoded collections: small ones, those of clusters that still run an older release, and
+// intermediate results.
 
 import { bytesOf } from "./args.js";
 import type {

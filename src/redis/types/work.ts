@@ -26,7 +26,7 @@ export class Work {
 
   sliceLeft: number;
 
-  /** @param max the namespace's `max_step_elements`; 0 means none */
+  /** @param max the namespace's `max_step_elements`; 0 means no limit */
   constructor(max: number, slice = Number.POSITIVE_INFINITY) {
     this.max = max || Number.POSITIVE_INFINITY;
     this.sliceLeft = slice;
@@ -62,7 +62,7 @@ export class Work {
     }
     const text = `ERR the operation exceeds ${this.max} elements, and has had no effect`;
     const setting = "raise the namespace's max_step_elements";
-    // A transaction that is only too large as a whole may be divided.
+    // A transaction that is only too large as a whole may be split.
     const code = this.#commandWork > this.max ? "INVALID_ARGUMENT" : "ITEM_TOO_LARGE";
     throw new CacheError(code, `${text}: ${hint}, or ${setting}`);
   }

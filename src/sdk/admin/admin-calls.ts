@@ -42,7 +42,7 @@ const timeoutMsMax = 2 ** 31 - 1;
 const hedgeMs = 300;
 /** The timeout for a change at one node. */
 const changeTryMs = 2000;
-/** Milliseconds that an attempt needs. A shorter one could leave the outcome unknown. */
+/** The minimum time left to start an attempt. A shorter one could leave the outcome unknown. */
 const tryMsMin = 250;
 
 export class AdminCalls {

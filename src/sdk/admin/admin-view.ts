@@ -325,7 +325,7 @@ export function shardStatusOf(shard: cache.v1.ShardStatus.$Properties): ShardSta
   return { record: shardViewOf(shard.record ?? {}), state: shard.state ?? "" };
 }
 
-/** @throws {CacheError} INTERNAL when this version does not know the config */
+/** @throws {CacheError} INTERNAL when this client does not support the settings */
 export function namespaceViewOf(namespace: cache.v1.Namespace.$Properties): NamespaceView {
   return {
     name: namespace.name ?? "",

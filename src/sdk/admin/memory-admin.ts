@@ -23,7 +23,7 @@ export type MemoryOptions = AdminOptions & {
 
 /** The default timeout of a report in milliseconds. Nodes sample between other requests. */
 const reportMs = 20_000;
-/** Milliseconds without a response after which another node is asked to do the same work. */
+/** Milliseconds without a response after which the request is hedged to another node. */
 const hedgeMs = 3000;
 
 /** Memory reports and budgets, available as `client.admin.memory`. */

@@ -8,13 +8,13 @@ export type OriginWorkerView = {
   readonly name: string;
   /** `starting`, `following`, `waiting`, `failing` or `serving`. */
   readonly state: string;
-  /** The last error while the worker is failing; otherwise null. */
+  /** The current error, or what the worker is blocked on; null when it is healthy. */
   readonly trouble: string | null;
   /** CDC lag: bytes of the database's WAL that were read but not yet processed. */
   readonly lagBytes: number;
   /** Row changes received. */
   readonly changes: number;
-  /** Keys and tags invalidated. */
+  /** Keys, tags and whole namespaces invalidated. */
   readonly invalidated: number;
   readonly loads: number;
   readonly writes: number;

@@ -21,7 +21,7 @@ export type PolicyOptions = AdminOptions & {
    * can lose data. Default: false.
    */
   readonly force?: boolean | undefined;
-  /** Called for each setting or user that stays although the policy omits it. */
+  /** Called for each setting or user that is retained although the policy omits it. */
   readonly onWarning?: ((message: string) => void) | undefined;
 };
 

@@ -12,8 +12,8 @@
 //    and its pages if the first tree is empty; `items.remove(key)` deletes it at any time.
 //
 // All changes of a step form one atomic record, and pages expire, move and are evicted with their
-// item, so a type needs no code besides its commands. A command that returns many elements asks
-// `items.returned` which of them this step returns, because it blocks the node while it runs.
+// item, so a type needs no code besides its commands. A command that returns many elements must get
+// its range from `items.returned`, because it blocks the node while it runs.
 
 /** An entry, as views of its page: read or copy them before the next change of the tree. */
 export type Entry = {
@@ -30,7 +30,7 @@ export type TreePosition = {
   readonly isFound: boolean;
 };
 
-/** Entries in order. Finding and changing one takes some microseconds, however many there are. */
+/** An ordered collection of entries. A lookup or update takes microseconds at any size. */
 export interface EntryTree<S extends TreePosition = TreePosition> {
   readonly size: number;
   /** The entry with this key, or the index where it belongs. */
@@ -41,7 +41,7 @@ export interface EntryTree<S extends TreePosition = TreePosition> {
   end(): S;
   /** The entry that was found. */
   at(position: S): Entry;
-  /** Adds an entry before this index. The caller keeps the order of the keys. */
+  /** Adds an entry before this index. The caller must preserve key order. */
   insert(position: S, key: Uint8Array, value: Uint8Array): void;
   /** Replaces the value of a found entry. */
   replace(position: S, value: Uint8Array): void;

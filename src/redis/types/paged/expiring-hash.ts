@@ -107,7 +107,7 @@ export class ExpiringHash extends PagedHash {
     return super.delete(field) && !isDue;
   }
 
-  /** Both trees are in the order of the fields, so one pass over each finds those that are due. */
+  /** Both trees are in the order of the fields, so one pass over each finds the expired ones. */
   override *from(index: number, count: number): Generator<Field> {
     if (this.#dueCount() === 0) {
       yield* super.from(index, count);

@@ -24,10 +24,7 @@ import {
   varintAt,
 } from "./page-text.js";
 
-/**
- * The maximum number of bytes of a page, unless a single entry has more. With its key it fits into
- * 4 KiB.
- */
+/** The page size limit in bytes, unless one entry is larger. A page and its key fit in 4 KiB. */
 const pageMax = 4000;
 /** A page below this size is merged with a neighbour if their total is within the next limit. */
 const smallPage = pageMax / 4;
@@ -66,7 +63,7 @@ type Position = {
 /** A row with its count, so that an update need not read the page again. */
 type Parent = Position & { readonly entries: number };
 
-/** With the path from the leaf to the root. */
+/** A tree position with the path from its leaf to the root. */
 export type LeafPosition = TreePosition & Position;
 
 /** Decodes an entry from its page. The key ends where the value begins. */

@@ -83,9 +83,9 @@ class PagedNames {
    * Returns whole pages, and the cursor is a page number, since changes between calls shift
    * indexes.
    *
-   * If that page is gone, it was joined with another or the collection was rebuilt, so the scan
-   * starts again. The cursor counts these restarts, and all but the first make the parts larger. A
-   * scan thus ends even if the collection is rebuilt more often than a client could walk it.
+   * If that page no longer exists, it was merged or the collection was rebuilt, so the scan
+   * restarts. The cursor counts these restarts, and all but the first make the parts larger. A scan
+   * thus ends even if the collection is rebuilt more often than a client could walk it.
    */
   part(cursor: number, count: number): ScanPart {
     const { tree } = this;

@@ -25,7 +25,7 @@ export function scoreOrder(score: number, member: string): Uint8Array {
   return key;
 }
 
-/** @param isOrdered whether they are the beginning of such a key */
+/** Decodes a score. @param isOrdered whether it has the order-preserving encoding */
 export function scoreIn(from: Uint8Array, isOrdered = false, at = 0): number {
   for (let i = 0; i < scoreOrderBytes; i++) bytes[i] = from[at + i] ?? 0;
   if (isOrdered) flipBits((bytes[0] ?? 0) < 0x80);

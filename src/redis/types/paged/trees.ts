@@ -17,7 +17,7 @@ export type PagedState = {
 };
 
 /**
- * New pages begin at a random number. The cursor of a scan names a page, and must not match a
+ * Page numbers start at a random value. The cursor of a scan names a page, and must not match a
  * different page after the collection is rewritten.
  */
 export function firstState(random: Random): PagedState {
@@ -30,7 +30,7 @@ export class Trees implements TreeHost {
   readonly #trees: PageTree[];
   readonly #work: Work;
 
-  /** It takes ownership of the trees' states, and updates them. */
+  /** Takes ownership of the trees' states, and updates them. */
   constructor(pages: StepPages, work: Work, { nextPage, trees }: PagedState) {
     this.pages = pages;
     this.#work = work;
@@ -46,7 +46,6 @@ export class Trees implements TreeHost {
     this.#work.spendBytes(bytes);
   }
 
-  /** How many trees there are. */
   get count(): number {
     return this.#trees.length;
   }

@@ -31,7 +31,6 @@ export type Pending = {
   consumer: string;
   /** Unix time in milliseconds. */
   deliveredAt: number;
-  /** The delivery count. */
   deliveryCount: number;
 };
 
@@ -187,7 +186,7 @@ export class Groups {
     if (isFound) this.#pending.remove(index, 1);
   }
 
-  /** The rows of a kind, with the last name of their keys. */
+  /** The metadata rows under a key prefix, sorted by the key's last component. */
   #rows(kind: string, ...names: readonly string[]): { name: string; value: Uint8Array }[] {
     const head = keyOf(kind, ...names);
     const { index } = this.#metadata.seek(head);

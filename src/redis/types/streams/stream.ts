@@ -137,7 +137,7 @@ export class Stream {
     return this.entriesAt(range, isReverse);
   }
 
-  /** The indexes of those entries. */
+  /** The index range that {@link range} reads. */
   rangeOf(from: StreamId, to: StreamId, count: number, isReverse: boolean): Range {
     const start = this.#indexOf(from);
     const end = to === highestId ? this.length : this.#indexOf(to + 1n);
@@ -152,7 +152,7 @@ export class Stream {
     }
   }
 
-  /** The entry with this id, if it is still there. */
+  /** The entry with this id, if it exists. */
   entry(id: StreamId): StreamEntry | undefined {
     const position = this.#log.seek(idBytes(id));
     return position.isFound ? { id, fields: fieldsIn(this.#log.at(position).value) } : undefined;
@@ -180,8 +180,8 @@ export class Stream {
   }
 
   /**
-   * Whether an entry above an id was deleted rather than trimmed, so that counts of entries are
-   * unknown.
+   * Whether an entry at or above an id was deleted rather than trimmed, so that counts of entries
+   * are unknown.
    */
   hasGapFrom(id: StreamId): boolean {
     return this.length > 0 && this.maxDeletedId !== lowestId && id <= this.maxDeletedId;
