@@ -61,7 +61,7 @@ const nearHitsPerCheck = 64;
 /** Memory for the hot keys of one namespace, if the application has no near cache. */
 const hotBytes = 4 * 1024 * 1024;
 
-/** A client that sends anything keeps a connection to every node, up to this many nodes. */
+/** An active client connects to every node in advance, in clusters up to this size. */
 const preconnectMax = 32;
 /** Milliseconds over which all clients spread their connections to a new node. */
 const preconnectJitterMs = 2000;
@@ -103,7 +103,7 @@ function nearCacheOf(
   });
 }
 
-/** Milliseconds within which a reachable node responds. */
+/** The ping timeout in milliseconds. */
 const responseMsMax = 1000;
 
 function keyWatchesOf(clientId: string, pool: VerifiedPool, router: Router): KeyWatches {

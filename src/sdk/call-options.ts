@@ -54,7 +54,7 @@ export function notifyRetry({ onRetry }: CallOptions, error: CacheError): void {
   if (onRetry !== undefined) notify("onRetry", () => onRetry(error));
 }
 
-/** The callbacks that wait for one signal, and the one listener that serves them. */
+/** The callbacks registered for one signal, and their shared listener. */
 type Waiting = { readonly calls: Set<() => void>; readonly listener: () => void };
 
 const bySignal = new WeakMap<AbortSignal, Waiting>();

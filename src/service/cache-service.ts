@@ -61,7 +61,7 @@ export class CacheService {
   readonly #replicaReads: ReplicaReads;
   readonly #nearby: NearbyReads;
   readonly #remembered: RememberedReads;
-  /** The shard's record when its owner last could not be reached. */
+  /** Each shard's record at the time its primary was last unreachable. */
   readonly #unreachableShards = new Map<ShardId, Shard>();
   readonly #forwards = new RunningForwards();
   readonly #batches: ForwardBatches<Forward>;
@@ -145,8 +145,8 @@ export class CacheService {
   }
 
   /**
-   * How many values a second a client may load while it cannot reach the cache. Its part of them is
-   * for this node's shards. undefined if the origin has no budget.
+   * A client's loads per second while it cannot reach the cache: its share of the origin limit of
+   * this node's shards. Undefined if the origin has no limit.
    * @param client any object that identifies the client
    */
   loadRate(client: object, namespace: string): number | undefined {
@@ -160,12 +160,12 @@ export class CacheService {
     this.#rates.left(client);
   }
 
-  /** Returns the load lease of a caller that has left, so that the next caller gets it at once. */
+  /** Releases a disconnected caller's load lease, so that the next caller need not wait. */
   giveBack(lease: HeldLease): void {
     releaseLease(this, this.#node.clock, lease);
   }
 
-  /** Requests on this node that wait for an owner. */
+  /** The number of requests waiting for a primary. */
   get parked(): number {
     return this.#parking.length;
   }
@@ -286,7 +286,7 @@ export class CacheService {
     else this.#again(context, executed.error, shard);
   }
 
-  /** Whether this node may just not know the namespace yet. The request then continues later. */
+  /** Defers the request if this node may not know its namespace yet. Returns true if handled. */
   #mayBeBehind(context: RequestContext, executed: Executed): boolean {
     if (executed.ok || executed.error.code !== "UNKNOWN_NAMESPACE" || context.isCurrent)
       return false;
@@ -296,7 +296,7 @@ export class CacheService {
     return true;
   }
 
-  /** This node now knows all namespaces from before the request, if `confirmed`. */
+  /** If `confirmed`, this node now knows every namespace created before the request. */
   #caughtUp(context: RequestContext, confirmed: boolean): void {
     context.isCurrent = true;
     if (confirmed) this.#dispatch(context, this.#node.clock.now());
@@ -305,7 +305,7 @@ export class CacheService {
   }
 
   #forward(context: RequestContext, shard: Shard, to: NodeId, now: Instant): void {
-    // Its transfer alone may take longer than an ordinary forward.
+    // Transferring a large value may by itself exceed the normal deadline.
     if (valueBytesOf(context.request) > limits.stepBytesMax) extendDeadlines(context);
     // ⚑ forward-has-identity
     if (!isRead(context.request)) this.#assignIdentity(context);
@@ -341,7 +341,7 @@ export class CacheService {
     if (waitMs > 0 && context.forwarded === forward) this.#unreachableShards.delete(shard.id);
   }
 
-  /** The request continues without the reply to this attempt, which may have taken effect. */
+  /** Stops waiting for this attempt, which may have taken effect. */
   #supersede(forward: Forward): void {
     const { context } = forward;
     this.#forwards.delete(context);
@@ -393,7 +393,7 @@ export class CacheService {
         return;
       }
       if (answer.ok || !mayRetry(context, answer.error, this.#node.clock)) {
-        // The owner is reachable again, so the other waiting requests follow.
+        // The primary is reachable again, so the parked requests can resume.
         this.#unreachableShards.delete(shard);
         this.#finish(context, answer);
         return;
@@ -418,7 +418,7 @@ export class CacheService {
     if (record !== undefined) this.#unreachableShards.set(shard, record);
   }
 
-  /** Whether the shard's owner was unreachable, and requests wait for it. */
+  /** Whether the shard's primary is marked unreachable and requests are parked for it. */
   #isAwaited(shard: Shard): boolean {
     return this.#unreachableShards.get(shard.id) === shard && this.#parking.has(shard.id);
   }
@@ -433,7 +433,7 @@ export class CacheService {
     this.#park(context, shard);
   }
 
-  /** The caller has left. A lease in the response goes to the next caller. */
+  /** Releases the load lease, if any, in a response that cannot be delivered. */
   #releaseUndelivered(request: DataRequest, executed: Executed): void {
     const lease = leaseOf(executed);
     if (request.kind === "load" && lease !== undefined) this.giveBack({ ...request, lease });
@@ -445,7 +445,7 @@ export class CacheService {
       this.#refuse(context, "SHUTTING_DOWN", "this node is stopping");
       return;
     }
-    // A node that is partitioned will not find an owner soon.
+    // A partitioned node will not find a primary soon.
     if (this.#node.clock.now() >= context.ownerDeadline || this.#node.isCutOff()) {
       this.#noPrimary(context);
       return;
@@ -474,7 +474,7 @@ export class CacheService {
         if (shard === undefined || shard >= map.shards.length) return true;
         // A request routed by a newer epoch waits until this node's map has caught up.
         if (options.epoch > (map.shards[shard]?.epoch ?? 0)) return false;
-        // One request tests whether the owner is reachable. The others follow if it is.
+        // One request probes the primary. The others resume if it is reachable.
         if (this.#unreachableShards.get(shard) !== map.shards[shard]) return true;
         const isFirst = !probed.has(shard);
         probed.add(shard);
@@ -504,7 +504,7 @@ export class CacheService {
     this.#progress(true);
   }
 
-  /** The requests that wait for other regions will get no response. */
+  /** Fails parked requests and forwards across the partition, which would get no response. */
   #failUnreachable(): void {
     for (const context of this.#parking.take()) this.#noPrimary(context);
     for (const context of this.#forwards.list()) {
@@ -578,7 +578,7 @@ export class CacheService {
     else context.earlier.respond(result, (final) => complete(context, final));
   }
 
-  /** Gives a client's mutation an identity, so that it can be repeated safely. */
+  /** Assigns a request identity to a write, so that retries are idempotent. */
   #assignIdentity(context: RequestContext): void {
     const { request } = context;
     if (!("identity" in request) || request.identity !== undefined) return;

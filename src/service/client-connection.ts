@@ -8,11 +8,11 @@ import type { CacheService } from "./cache-service.js";
 import type { OneSlots } from "./one-slots.js";
 import type { HeldLease } from "./release-lease.js";
 
-/** A client that has only hits gets its load rate at this interval. */
+/** The interval at which the load rate is sent to a client that has only hits. */
 const rateMs: Duration = 5000;
 const ratedNamespacesMax = 1024;
 
-/** One client's connection. Keys are those that the client uses. */
+/** One client's connection. Keys are given without the single-slot prefix. */
 export class ClientConnection {
   /** Measures the queueing time of requests, for the health report. */
   readonly delays: Pick<DelayMeter, "queued" | "shed">;
@@ -26,7 +26,7 @@ export class ClientConnection {
     this.#slots = slots;
   }
 
-  /** The terms on which the client's near cache may keep the key's present value. */
+  /** The terms on which the client's near cache may store the key's current value. */
   nearTerms(namespace: string, key: Uint8Array): NearTerms | undefined {
     // The client would cache it under the key's usual slot, where its changes are not announced.
     const isElsewhere = this.#slots.homeOf(namespace) !== undefined;
@@ -38,12 +38,12 @@ export class ClientConnection {
     this.#cache.recordNearReads(namespace, this.#slots.stored(namespace, key), reads);
   }
 
-  /** Returns a load lease that the client will not redeem. */
+  /** Releases a load lease that the client will not use. */
   giveBack({ namespace, key, lease }: HeldLease): void {
     this.#cache.giveBack({ namespace, key: this.#slots.stored(namespace, key), lease });
   }
 
-  /** How many values a second the client may load while it cannot reach the cache. */
+  /** The client's maximum loads per second while it cannot reach the cache. */
   loadRate(namespace: string, now: Instant): number | undefined {
     if (this.#rateDueAt.size >= ratedNamespacesMax) this.#rateDueAt.clear();
     this.#rateDueAt.set(namespace, after(now, rateMs));

@@ -20,7 +20,7 @@ export type DataNode = {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly metrics: Metrics;
-  /** Names the traces of requests in the log. */
+  /** Logs requests with their trace ids. */
   readonly traced: Pick<TracedRequests, "log">;
   readonly calls: PeerCalls;
   /** 32 random hexadecimal digits, new in every process. */
@@ -31,7 +31,7 @@ export type DataNode = {
   >;
   map(): ShardMap;
   shard(id: ShardId): ShardDriver | undefined;
-  /** The replicas here, if this process has a lease for this many milliseconds from `now` on. */
+  /** The local replicas, if this process's lease is valid for `forMs` after `now`. */
   leased(now: Instant, forMs: number): ShardTable | undefined;
   /** Staleness proofs for the local replicas; undefined while there are none. */
   readonly ages: AgeDriver | undefined;
@@ -39,15 +39,15 @@ export type DataNode = {
   copyReads: number;
   /** Whether this node is partitioned from the cluster's majority. */
   isCutOff(): boolean;
-  /** Whether it is partitioned from this node. */
+  /** Whether this node is partitioned from `node`. */
   isCutOffFrom(node: NodeId): boolean;
   /** The name of the connected process of a node; undefined if there is none. */
   processOf(node: NodeId): string | undefined;
-  /** The origin of a namespace, by its name; undefined if it has no budget. */
+  /** A namespace's origin load limit; undefined if it has none. */
   origin(namespace: string): Pick<Origin, "perSecond"> | undefined;
-  /** Sets the listener for changes of shard ownership. */
+  /** Registers a listener for changes of shard ownership. */
   onProgress(listener: () => void): void;
-  /** Sets a listener for ticks; they come more often while it is waiting or returns "again". */
+  /** Registers a tick listener. Ticks are more frequent while it waits or returns "again". */
   onTick(listener: (now: Instant) => unknown, isWaiting?: () => boolean): void;
   onStop(listener: () => void): void;
 };

@@ -1,6 +1,6 @@
 // Sends the requests that one turn forwards to the same node as one call (PROTOCOL §C1). They stay
 // independent: each has its own epoch, identity and response, and one that has to wait at its
-// primary does not delay the others, since the call is answered in several parts.
+// primary does not delay the others, since the response is sent in several parts.
 // Hot path: bench:mix.
 
 import { DecodeError, Reader, Writer } from "../base/binary.js";
@@ -22,11 +22,11 @@ import type { RequestContext } from "./request-context.js";
 import { resendTimer } from "./resends.js";
 
 export const forwardBatchesSince = 4;
-/** A request with more bytes of values is sent alone. */
+/** A request with larger values is not batched. */
 const batchedBytesMax = 16 * 1024;
 /** Milliseconds by which a batch may time out before one of its requests. */
 const deadlineSlackMs = 100;
-/** A request with less time is sent alone, since the slack would matter. */
+/** A request with less time remaining is not batched, since the slack would matter. */
 const remainingMsMin = 10 * deadlineSlackMs;
 const requestsMax = 256;
 /** Bytes after which a batch, or a part of its response, is sent. */
@@ -37,7 +37,7 @@ const turnBytes = 2 * 1024 * 1024;
 export type ForwardBatchesOptions<Sent> = {
   /** Called once for each request that was added. */
   readonly conclude: (sent: Sent, outcome: CallOutcome<ForwardResponse>) => void;
-  /** The request should be sent again. It is still concluded later. */
+  /** Requests a resend. `conclude` is still called later. */
   readonly resend: (sent: Sent, reason: ResendReason) => void;
   /** Runs another node's request, and calls `respond` once. */
   readonly serve: (
@@ -70,7 +70,7 @@ export class ForwardBatches<Sent> {
   readonly #node: DataNode;
   readonly #options: ForwardBatchesOptions<Sent>;
   #open: Batch<Sent>[] = [];
-  /** Requests that wait for each node. */
+  /** The number of in-flight requests per node. */
   readonly #inFlight = new Map<NodeId, number>();
 
   constructor(node: DataNode, options: ForwardBatchesOptions<Sent>) {
@@ -176,7 +176,7 @@ export class ForwardBatches<Sent> {
         continue;
       }
       this.#options.serve(request, { epoch, deadline }, (response) => {
-        // Together with others, it might exceed the size of a message.
+        // Combined with other responses, this one might exceed the message size limit.
         if (response.ok && bytesIn(response.reply) >= messageBytes) flush();
         if (part === undefined && isLate) this.#node.timers.soon(flush);
         part ??= new Writer().at(forwardBatchesSince);

@@ -21,11 +21,11 @@ import { type DataReply, dataReply, dataRequest } from "../model/data-request.js
 import type { Epoch } from "../model/ids.js";
 import { type ShardRecordView, shardRecord } from "./shard-record.js";
 
-/** A request for the owner, with the epoch in the sender's map. */
+/** A request for the primary, with the epoch from the sender's map. */
 const forward = struct({
   epoch: counter<Epoch>(),
   request: dataRequest,
-  /** The trace of the caller, for the owner's log. */
+  /** The caller's trace context, for the primary's log. */
   trace: omittable(since(2, optional(bytes), undefined), undefined),
 });
 
@@ -69,7 +69,7 @@ export const forwardResponseShape = sentAs<ForwardResponse, ValueOf<typeof sentR
 export const forwardRequest = message(forward);
 export const forwardResponse = message(forwardResponseShape);
 
-/** A way to forward, with the fields of one cluster version. */
+/** The forwarding method and codecs of one cluster version. */
 export type ForwardFormat = {
   readonly method: Extract<CallMethod, `data${string}`>;
   readonly question: typeof forwardRequest;
@@ -77,8 +77,8 @@ export type ForwardFormat = {
 };
 
 /**
- * The messages do not name their version, so the method does. One for each version, in order, up to
- * the last that added a field.
+ * The method identifies the version, since the messages carry none. One entry per version, in
+ * order, up to the last that added a field.
  */
 export const forwardFormats = [
   { method: "data", question: forwardRequest, answer: forwardResponse },

@@ -51,7 +51,7 @@ export type ScannedKeys = {
 
 export type KeyScanOptions = {
   readonly cache: Pick<CacheService, "execute">;
-  /** Absent means no namespace keeps its keys in one slot. */
+  /** Omit if there are no single-slot namespaces. */
   readonly slots?: Pick<OneSlots, "homeOf">;
   readonly clock: Clock;
   readonly map: () => ShardMap;
@@ -60,7 +60,7 @@ export type KeyScanOptions = {
 
 /** The time after which a scan returns partial results. */
 const scanMs = 20;
-/** A request that examines fewer items is not worthwhile. */
+/** The minimum number of items that a request examines, to amortize its cost. */
 const visitsMin = 64;
 /** The number of shards that a scan queries concurrently. */
 const asksAtOnceMax = 16;
@@ -157,15 +157,15 @@ class Page {
   readonly #begun: Instant;
   readonly #visits: number;
   readonly #entries: ScanReply["entries"][number][] = [];
-  /** Everything before this slot, and before this hash in its shard, is in the response. */
+  /** The scan position: a slot, and a key hash within its shard. */
   #slot: number;
   #hash: number;
-  /** The mark of the shard in which that hash was reached. */
+  /** The merge mark of the shard that the hash refers to. */
   #mark: number;
   /** Replies by starting slot; undefined while the request is in flight. */
   readonly #replies = new Map<number, MarkedReply | CacheError | undefined>();
   #scanned = 0;
-  /** Shards that were read to their end, and how many to ask at once. */
+  /** The number of fully scanned shards, and how many to query concurrently. */
   #ended = 0;
   #width = 1;
   #isRunning = false;
@@ -259,7 +259,7 @@ class Page {
     }
   }
 
-  /** The first slot from this one on whose shard is not left out. */
+  /** The first slot at or after `from` whose shard is included. */
   #included(from: number): number {
     const { includes } = this.#call.request;
     const { shards, slotTable } = this.#options.map();

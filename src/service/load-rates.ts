@@ -3,9 +3,9 @@
 
 import { after, type Duration, type Instant } from "../base/time.js";
 
-/** Clients that loaded within this time count. */
+/** A client counts as active for this long after its last request. */
 const recentMs: Duration = 60_000;
-/** The clients are counted again this often. */
+/** The interval between removals of inactive clients. */
 const countedMs: Duration = 250;
 
 type Clients = {
@@ -18,9 +18,9 @@ export class LoadRates {
   readonly #namespaces = new Map<string, Clients>();
 
   /**
-   * A client asks for a value that it could load.
+   * Marks a client as active.
    * @param perSecond the loads that the origin accepts from this node
-   * @returns the client's share of them
+   * @returns the client's share of that rate
    */
   of(
     client: object,
@@ -45,7 +45,7 @@ export class LoadRates {
     return perSecond / seen.size;
   }
 
-  /** Forgets a client that has disconnected. */
+  /** Removes a disconnected client. */
   left(client: object): void {
     for (const [namespace, { seen }] of this.#namespaces) {
       seen.delete(client);

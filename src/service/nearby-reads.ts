@@ -31,7 +31,7 @@ const requestFormat = message(
     readMode,
     atLeast: counter<Sequence>(),
     maxStalenessMs: optional(counter()),
-    /** Whether the node that asks is partitioned. */
+    /** Whether the requesting node is partitioned. */
     isCutOff: flag,
   }),
   undefined,

@@ -8,7 +8,7 @@ import type { AdminService } from "./admin/admin-service.js";
 import { Parking } from "./parking.js";
 import type { RequestContext } from "./request-context.js";
 
-/** Continues a request once this node has everything that was committed before it. */
+/** Resumes a request once this node has applied everything committed before it. */
 type Resume = (context: RequestContext, confirmed: boolean) => void;
 
 /** Requests that wait for this node to catch up. They share one query to the leader. */
@@ -16,11 +16,11 @@ export class NewNamespaces {
   readonly #clock: Clock;
   readonly #control: Pick<AdminService, "read">;
   readonly #resume: Resume;
-  /** Requests from before the running query, and later ones. */
+  /** The requests covered by the in-flight query, and those that need the next one. */
   #requested = new Parking();
   #next = new Parking();
   #isQuerying = false;
-  /** At most one query per tick, since a client may use a wrong name all the time. */
+  /** At most one query per tick, since a client may keep using a wrong name. */
   #hasRequested = false;
 
   constructor(clock: Clock, control: Pick<AdminService, "read">, resume: Resume) {
@@ -34,7 +34,7 @@ export class NewNamespaces {
     return this.#hasRequested || this.#isQuerying;
   }
 
-  /** Continues a request later. Returns false when too many wait. */
+  /** Queues a request. Returns false if the queue is full. */
   add(context: RequestContext): boolean {
     if (!this.#next.add(context, undefined)) return false;
     if (!this.#hasRequested) this.#ask();

@@ -134,7 +134,7 @@ function createOriginServices<Worker extends WorkerView>(node: NodeDriver, cache
       else logger.warn("write-behind flush stalled", { namespace, reason: problem });
     },
   });
-  // The driver's own numbers come from the seed itself.
+  // Inverted, because the driver's generator uses the same seed.
   const random = new Random(~node.options.seed);
   const clusterVersion = () => node.state.clusterVersion;
   return { workers, flushes, cache, random, clusterVersion, map: () => node.map() };

@@ -24,7 +24,7 @@ export class OneSlotCache implements ClientCache {
       return;
     }
     const key = behind(home.tag, request.key);
-    // Clients that route requests themselves have looked for the key in another slot.
+    // A routing client's epoch refers to the key's usual slot, so it is ignored.
     this.#cache.execute(placed(request, key, options), { ...options, epoch: 0 }, (executed) => {
       const isGet = executed.ok && executed.reply.kind === "get";
       // Clients would cache a hot value under the key's usual slot.

@@ -25,7 +25,7 @@ export class OneSlots {
     this.#namespaces = namespaces;
   }
 
-  /** Returns undefined if the namespace has its keys in all slots. */
+  /** Returns undefined unless the namespace is single-slot. */
   homeOf(namespace: string): Home | undefined {
     const namespaces = this.#namespaces();
     if (this.#seen !== namespaces) this.#record(namespaces);

@@ -31,11 +31,11 @@ const { answer: response } = forwardFormatOf(batchesSince);
 
 /** Bytes of requests or responses after which a batch ends. */
 const batchBytesMax = 512 * 1024;
-/** No request of a batch starts later than this. */
+/** The time limit for starting a batch's requests. */
 const batchMs = 1000;
 /** Milliseconds reserved for the response, which must arrive before the sender gives up. */
 const responseMs = 500;
-/** Milliseconds of local requests after which other work gets a turn. */
+/** How long local requests may run before yielding to the event loop. */
 const sliceMs = 5;
 
 export class OrderedRequests implements ClientCache {
@@ -147,8 +147,8 @@ export class OrderedRequests implements ClientCache {
   }
 
   /**
-   * Returns undefined if it cannot be part of a batch. A repeated read could see the writes behind
-   * it.
+   * Returns undefined if the request cannot be batched. Reads never are, since a retried read could
+   * observe later writes.
    */
   #remotePrimaryOf({ request, options }: QueuedRequest): NodeId | undefined {
     const node = this.#node;
@@ -160,7 +160,7 @@ export class OrderedRequests implements ClientCache {
     return node.state.clusterVersion < batchesSince ? undefined : primary;
   }
 
-  /** The first requests, as far as their primaries are nearer to that node than to this one. */
+  /** The longest prefix of requests whose primaries are closer to `to` than to this node. */
   #batchFor(to: NodeId, waiting: readonly QueuedRequest[]): QueuedRequest[] {
     const { nodes } = this.#node.map();
     const region = nodes.get(to)?.region;

@@ -6,7 +6,7 @@ import type { ShardId } from "../model/ids.js";
 import { WaitQueue } from "../model/wait-queue.js";
 import type { RequestContext } from "./request-context.js";
 
-/** The waiting requests of one node, by shard; `undefined` means before there are shards. */
+/** A node's waiting requests by shard. The key is `undefined` until the cluster has shards. */
 export class Parking extends WaitQueue<RequestContext, ShardId | undefined> {
   constructor() {
     super(({ request }) => valueBytesOf(request));

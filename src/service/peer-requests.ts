@@ -18,7 +18,7 @@ const endedWait = message(
   struct({ shard: counter<ShardId>(), clientId: text<ClientId>(), requestSeq: counter() }),
 );
 
-/** Ending it has no effect, and nodes of all versions with blocking commands respond. */
+/** A no-op cancellation, used as a probe: every version with blocking commands responds to it. */
 const noWait = endedWait.encode({ shard: 0 as ShardId, clientId: "" as ClientId, requestSeq: 0 });
 
 type Router = {
@@ -92,7 +92,7 @@ export class PeerRequests {
   }
 }
 
-/** The step's caller has left, and must not consume what other waiters need. */
+/** Cancels a disconnected caller's blocked step, so that it consumes no other waiter's element. */
 export function endForwardedWait(node: DataNode, { context, shard, to }: Forward): void {
   const { request, done } = context;
   if (done || request.kind !== "step" || request.identity === undefined) return;

@@ -23,7 +23,7 @@ export class ReadYourWrites extends SlotSequences {
     super(groupBits);
   }
 
-  /** Records a reply. Reads count only where the namespace wants sessions. */
+  /** Records a reply's sequence. Reads are recorded only in session mode. */
   answered(request: DataRequest, reply: DataReply): void {
     if (!("key" in request) || request.key === undefined || !("fence" in reply)) return;
     const isSeen = !isRead(request) || (isReplicaRead(request) && request.readMode === "session");

@@ -13,7 +13,7 @@ export type HeldLease = Pick<FillRequest, "namespace" | "key" | "lease">;
 
 type Executor = { execute(request: FillRequest, options: ExecuteOptions, done: () => void): void };
 
-/** Does not wait for the response: a lease that is not returned expires. */
+/** Does not wait for the response: if the release fails, the lease expires. */
 export function releaseLease(cache: Executor, clock: Clock, lease: HeldLease): void {
   const deadline = after(clock.now(), limits.defaultDeadlineMs);
   cache.execute(unusedLoad(lease), { deadline, mayForward: true, epoch: 0 }, () => undefined);

@@ -15,9 +15,9 @@ type Reply = {
   readonly askedWall: number;
 };
 
-/** Clocks run at slightly different speeds. */
+/** A safety margin for clock drift. */
 const driftShare = 0.98;
-/** Longer keys are not remembered: hot keys are short, and a name costs twice their bytes. */
+/** Longer keys are not cached: hot keys are short, and hex encoding doubles their size. */
 const keyBytesMax = 1024;
 
 export class RememberedReads {
@@ -30,7 +30,7 @@ export class RememberedReads {
     this.#clock = clock;
   }
 
-  /** The response to a read, if a remembered one is as new as the read demands. */
+  /** Returns the cached response, if it is fresh enough for the read. */
   find(request: GetRequest, shard: Shard, self: string): GetReply | undefined {
     const allowed = allowedMs(request);
     if (this.#responses.size === 0 || allowed === undefined || request.near) return undefined;

@@ -11,10 +11,10 @@ import { noSequence } from "../model/sequence.js";
 import type { Shard } from "../model/shard-map.js";
 import type { DataNode } from "./data-node.js";
 
-/** Newer proofs are asked for when the current one has used up this share of the allowed age. */
+/** A staleness proof is renewed once it reaches this fraction of the allowed age. */
 const renewalShare = 0.5;
 
-/** Nodes of the first release ask for the position of one shard when they need it. */
+/** Nodes of the first release request a shard's position on demand. */
 export const positionRequest = message(counter<ShardId>());
 /** Undefined means that the node does not serve the shard. */
 export const positionResponse = message(optional(position));
@@ -57,8 +57,8 @@ export class ReplicaReads {
   }
 
   /**
-   * A value of any age from the replica here, for a region that is partitioned. undefined when
-   * there is none, or when the namespace does not want such responses.
+   * Reads a value of any age from the local replica during a partition. Returns undefined if there
+   * is none, or if the namespace does not allow stale reads.
    */
   readStale(request: ReplicaRead, { id }: Shard, now: Instant): ReplicaReply | undefined {
     if (request.readMode !== "bounded") return undefined;

@@ -1,4 +1,4 @@
-// One data request while this node handles it, and the options of its caller.
+// The state and options of an in-flight data request.
 
 import { after, earlier, type Instant, later } from "../base/time.js";
 import type { Respond } from "../driver/shard/shard-call.js";
@@ -10,7 +10,7 @@ import type { TraceContext } from "../model/trace-context.js";
 import type { ReadYourWrites } from "./read-your-writes.js";
 import type { EarlierAttempts } from "./resends.js";
 
-/** A caller that may leave while its request waits. */
+/** Tracks whether the caller of a blocked request has disconnected. */
 export class Caller {
   hasLeft = false;
   /** Set by code that must be notified immediately. */
@@ -26,7 +26,7 @@ export type QueuedRequest = {
   request: DataRequest;
   options: ExecuteOptions;
   readonly respond: Respond;
-  /** The time that it has once it starts. */
+  /** The timeout, measured from when the request starts to run. */
   readonly timeoutMs: number;
 };
 
@@ -34,7 +34,7 @@ export type QueuedRequest = {
 export class RequestQueue {
   readonly waiting: QueuedRequest[] = [];
   isRunning = false;
-  /** Set it when the client has left: requests that have not started are then dropped. */
+  /** Set when the client disconnects. Requests that have not started are then dropped. */
   isClosed = false;
   /** Whether the client has stopped reading its replies. Call `resume` when that changes. */
   isCongested: () => boolean = () => false;
@@ -57,10 +57,10 @@ export type ExecuteOptions = {
   readonly epoch: number;
   /** Whether an earlier attempt may have taken effect. A refusal must then not claim otherwise. */
   readonly isRepeated?: boolean | undefined;
-  /** Such attempts whose replies may still arrive. */
+  /** Earlier attempts whose replies may still arrive. */
   readonly earlier?: EarlierAttempts | undefined;
   /**
-   * Milliseconds to wait for an owner. Default: `limits.ownerWaitMs`, after which most callers try
+   * Milliseconds to wait for a primary. Default: `limits.ownerWaitMs`, after which most callers try
    * another node.
    */
   readonly ownerWaitMs?: number;
@@ -77,18 +77,18 @@ export type ExecuteOptions = {
    * namespace's mode. Clients that know the namespace settings specify the mode themselves.
    */
   readonly readYourWrites?: ReadYourWrites | undefined;
-  /** The trace of the caller, for the log. */
+  /** The caller's trace context, for logging. */
   readonly trace?: TraceContext | undefined;
 };
 
-/** One attempt of a request at another node. */
+/** One attempt to forward a request. */
 export type Forward = {
   readonly context: RequestContext;
   readonly shard: ShardId;
   readonly epoch: number;
   readonly to: NodeId;
   readonly requestedAt: Instant;
-  /** Only for a read whose response may be remembered. */
+  /** The wall-clock request time. Set only for reads whose response may be cached. */
   readonly askedWall: number | undefined;
 };
 
@@ -96,23 +96,23 @@ export type RequestContext = {
   request: DataRequest;
   options: ExecuteOptions;
   readonly respond: Respond;
-  /** When this node stops waiting for an owner. */
+  /** The deadline for finding a primary. */
   ownerDeadline: Instant;
   readonly begun: Instant;
-  /** Counts the attempts. */
+  /** Incremented to invalidate the callbacks of earlier attempts. */
   attempt: number;
   /** Whether an earlier attempt may have taken effect. */
   maybeDone: boolean;
   earlier: EarlierAttempts | undefined;
-  /** The error of the last owner that was asked. */
+  /** The last retryable error. */
   lastError: CacheError | undefined;
-  /** The current attempt, if it is at another node. */
+  /** The current attempt, if it was forwarded. */
   forwarded: Forward | undefined;
   /** The request's index among the running forwards; −1 if it is not being forwarded. */
   forwardAt: number;
   /** Whether a replica on another node in this region has been tried. */
   hasAskedNearby: boolean;
-  /** Whether this node was up to date when it did not find the namespace. */
+  /** Whether this node has synced with the Raft leader after an unknown namespace error. */
   isCurrent: boolean;
   /** Whether its deadlines were extended for a long operation. */
   isLong: boolean;
@@ -120,8 +120,8 @@ export type RequestContext = {
 };
 
 /**
- * The share of a forwarder's remaining time that this node waits until it can serve. Its refusal
- * must arrive before the forwarder gives up, since the request would otherwise be indeterminate.
+ * The share of a forwarder's remaining time that a request may wait here. The refusal must arrive
+ * before the forwarder gives up, since the request would otherwise be indeterminate.
  */
 const forwardedWaitShare = 0.5;
 
@@ -150,7 +150,7 @@ export function requestContextOf(
   };
 }
 
-/** How long this node waits for an owner. */
+/** How long this node waits for a primary. */
 function ownerWaitMs(
   request: DataRequest,
   { deadline, mayForward, ownerWaitMs: requested = limits.ownerWaitMs }: ExecuteOptions,
@@ -158,7 +158,7 @@ function ownerWaitMs(
 ): number {
   const left = Math.max(0, deadline - now);
   const waitMs = waitMsOf(request);
-  // A blocking request can also wait that long for an owner.
+  // A blocking request can also wait that long for a primary.
   if (request.kind === "step" && waitMs > 0) return mayForward ? left : left * forwardedWaitShare;
   const max = Math.max(requested, Math.min(waitMs, limits.ownerWaitOfLoadsMs));
   return Math.min(max, mayForward ? left : left * forwardedWaitShare);
@@ -201,7 +201,7 @@ export function extendDeadlines(context: RequestContext): boolean {
   return true;
 }
 
-/** The requests that are at other nodes. A Set would keep finished ones alive for long. */
+/** In-flight forwarded requests. A Set would delay the garbage collection of finished ones. */
 export class RunningForwards {
   readonly #all: RequestContext[] = [];
 

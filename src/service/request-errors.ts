@@ -20,7 +20,7 @@ export function mayRetry(context: RequestContext, error: CacheError, clock: Cloc
   if (left <= 0 || context.options.caller?.hasLeft === true) return false;
   switch (error.code) {
     case "NO_PRIMARY":
-      // An owner whose wait timed out would time out again.
+      // With so little time left, the primary would time out again.
       if (left < retryMsMin) return false;
       return context.options.mayForward && context.options.epoch === 0;
     case "WRONG_OWNER":

@@ -1,4 +1,4 @@
-// When a forwarded request is sent again, and what becomes of the replies to its earlier attempts
+// Decides when to resend a forwarded request, and handles late replies to earlier attempts
 // (PROTOCOL §C1).
 //
 // Invariant: a slow reply is no reason to resend, and a reply that cannot be replayed reaches its
@@ -17,7 +17,7 @@ const olderPeerMs: Duration = 1000;
 
 export type ResendTimer = Pick<PeerCall<unknown>, "isOverdue"> & { readonly serveBy: Instant };
 
-/** @param waitMs how long the peer has a good reason not to respond */
+/** @param waitMs how long the request may legitimately block at the peer */
 export function resendTimer(node: DataNode, deadline: Instant, waitMs: Duration = 0): ResendTimer {
   // ⚑ slow-reply-is-awaited
   if (node.state.clusterVersion >= lossNoticesSince) return { serveBy: deadline };

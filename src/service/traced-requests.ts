@@ -9,14 +9,14 @@ import type { LogFields, Logger } from "../ports/logger.js";
 
 /** Requests that take at least this long are logged at the default level. */
 const slowMs = 100;
-/** The most such lines in a second: an outage must not fill the log. */
+/** Limits info-level lines, so that an outage does not flood the log. */
 const linesPerSecond = 20;
 
 /** A completed traced request. */
 export type TracedRequest = {
   readonly trace: TraceContext;
   readonly begun: Instant;
-  /** Undefined means that it succeeded. */
+  /** Undefined on success. */
   readonly error: CacheError | undefined;
   /** Describes the request. */
   readonly about: LogFields;

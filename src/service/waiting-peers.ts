@@ -16,7 +16,7 @@ export class WaitingPeers {
   readonly #node: DataNode;
   readonly #peers = new Map<NodeId, Peer>();
 
-  /** @param probe sends a request without effect, and calls `answered` if it gets a response */
+  /** @param probe sends a no-op request, and calls `answered` on a response */
   constructor(node: DataNode, probe: (to: NodeId, answered: () => void) => void) {
     this.#node = node;
     node.onTick((now) => {

@@ -5,10 +5,10 @@ import { writeSync, writevSync } from "node:fs";
 import type { Socket } from "node:net";
 import { type HandleOwner, isNode } from "./read-buffer.js";
 
-/** The socket's descriptor while it is open, plain and has nothing waiting; otherwise −1. */
+/** The descriptor of an open, unencrypted socket with no buffered writes; otherwise −1. */
 export function idleDescriptor(socket: Socket): number {
   if (!isNode || socket.connecting || "encrypted" in socket) return -1;
-  // The number of a closed descriptor may belong to another file by now.
+  // A closed descriptor's number may have been reused.
   if (!socket.writable || socket.writableLength > 0) return -1;
   return (socket as HandleOwner)._handle?.fd ?? -1;
 }

@@ -33,14 +33,14 @@ export type DialOptions = Opening & {
    */
   readonly fallBack: (wasConnected: boolean) => FrameStream | undefined;
   /**
-   * Whether the socket leads to the right cluster. Frames wait for the result, and use the gRPC
-   * call if it is false. Never rejects. Defaults to true.
+   * Whether the socket is connected to the right cluster. Frames wait for the result, and use the
+   * gRPC call if it is false. Never rejects. Defaults to true.
    * @param clusterId the id that the node sent on the socket; empty if none
    */
   readonly verify?: ((clusterId: string) => Promise<boolean>) | undefined;
   /** See {@link SocketStream}. */
   readonly direct?: DirectWrite;
-  /** Makes a connection without TLS. Default: `net.connect`. */
+  /** Opens a connection without TLS. Default: `net.connect`. */
   readonly connect?: (target: { host: string; port: number }, connected: () => void) => Socket;
   /** Called when a node has accepted the stream on the socket. */
   readonly onAccepted?: () => void;

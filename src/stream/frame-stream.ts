@@ -27,7 +27,7 @@ export type FrameListener = {
 };
 
 export type FrameStream = {
-  /** Sets the listener. Call this in the turn in which the stream was made. */
+  /** Sets the listener. Call this in the turn in which the stream was created. */
   listen(listener: FrameListener): void;
   /**
    * Sends a frame, in order. The caller must bound its unsent data.

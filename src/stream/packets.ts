@@ -32,13 +32,13 @@ export class PacketReader {
   readonly #bufferPool: Buffer[] | undefined;
   /** How much of the preface has arrived. */
   #prefaceBytes = 0;
-  /** The beginning of an incomplete packet, and the length at which to examine it again. */
+  /** A partial packet, and the length at which to parse it again. */
   #buffer: Buffer = noBuffer;
   #retainedBytes = 0;
   #neededBytes = 0;
 
   /**
-   * @param take gets a payload that is valid only during the call
+   * @param take receives a payload that is valid only during the call
    * @param bufferPool a buffer pool shared by readers; by default nothing is reused
    */
   constructor(
@@ -116,15 +116,16 @@ export class PacketReader {
   }
 }
 
-/** The first frame of the side that dials. The other side accepts it with a frame, or ends. */
+/** The dialing side's first frame. The other side accepts with a frame, or closes the stream. */
 export type Opening = {
-  /** The gRPC method whose messages the frames are, such as "/cache.v1.CacheService/Session". */
+  /** The gRPC method that defines the frames, such as "/cache.v1.CacheService/Session". */
   readonly path: string;
   /** The value of the `authorization` header. */
   readonly authorization?: string | undefined;
 };
 
-// Openings, acceptances and endings are protobuf: field 1 is a number, fields 2 and 3 are bytes.
+// Openings, acceptances and close statuses are protobuf: field 1 is a number, fields 2 and 3 are
+// bytes.
 const numberKey = 0x08;
 const firstKey = 0x12;
 const secondKey = 0x1a;
@@ -149,7 +150,7 @@ export function encodeAcceptance(clusterId: string): Buffer {
   return writer.written;
 }
 
-/** The cluster id in an acceptance; empty means that it names none. */
+/** The cluster id in an acceptance; empty if absent. */
 export function decodeAcceptance(bytes: Buffer): string {
   return String(fieldsOf(bytes)?.first ?? "");
 }

@@ -32,7 +32,7 @@ const tickMs = 1000;
 /** The number of silent ticks before a ping, and before disconnecting. */
 export type Timeouts = { readonly pingTicks: number; readonly silentTicksMax: number };
 
-/** Ticks for a connection, its handshake and its first bytes. */
+/** The timeout, in ticks, for connecting, the handshake and the first bytes. */
 const firstTicksMax = 10;
 /** The ticks within which the peer must accept some data while this side is paused. */
 const blockedTicksMax = 60;
@@ -75,7 +75,7 @@ export class SocketStream implements FrameStream {
   /** Ticks since bytes last arrived, and since some were last written. */
   #silentTicks = 0;
   #ticksSinceWrite = 0;
-  /** Bytes that the system had accepted at the last tick. */
+  /** The bytes that the kernel had accepted as of the last tick. */
   #takenBytes = 0;
   /** Bytes that bypassed the socket. */
   #directBytes = 0;
@@ -130,7 +130,7 @@ export class SocketStream implements FrameStream {
   resume(): void {
     this.#isPaused = false;
     if (this.#held.length === 0 || this.#isDelivering) return;
-    // The listener does not expect frames from within its own call.
+    // Deliver asynchronously, since the listener is not reentrant.
     this.#isDelivering = true;
     process.nextTick(() => this.#deliverHeld());
   }

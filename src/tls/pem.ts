@@ -4,7 +4,7 @@
 
 import { createPrivateKey, type KeyObject, X509Certificate } from "node:crypto";
 
-/** The text cannot be used. The message names its source and the reason, but no content. */
+/** Invalid PEM input. The message gives the source and the reason, but never the content. */
 export class PemError extends Error {
   override readonly name = "PemError";
 }
@@ -18,7 +18,7 @@ export type KeyPair = {
   readonly key: KeyObject;
 };
 
-/** A text and where it came from, for error messages: the path of a file, or an option's name. */
+/** PEM text and its source for error messages: a file path or an option name. */
 export type PemText = { readonly text: string; readonly source: string };
 
 const block = /-----BEGIN ([A-Z0-9 ]+)-----[\s\S]+?-----END \1-----/g;
@@ -58,7 +58,7 @@ export function keyPairIn(cert: PemText, key: PemText): KeyPair {
 }
 
 /**
- * The certificates from this one up to the authority that signed it, as far as these are known.
+ * Builds the chain from a leaf certificate towards its root, as far as issuers are available.
  * @param candidates in any order
  */
 export function chainFrom(own: X509Certificate, candidates: readonly X509Certificate[]): Chain {

@@ -20,7 +20,7 @@ export const directChannelOptions = {
 /** The cause of a failed connection when another kind of server listens at the address. */
 const notGrpcText = "the server at that address does not speak gRPC";
 
-/** Why no node can be reached, according to the last failure. */
+/** A troubleshooting hint for the last connection failure. */
 export function dialHint(failure: string): string {
   if (failure.includes(notGrpcText)) return `${notGrpcText}, or requires TLS`;
   if (/wrong version number|before secure TLS/.test(failure)) {
@@ -35,10 +35,10 @@ export function dialHint(failure: string): string {
   return "is the cluster running?";
 }
 
-/** grpc-js's texts when the server closes the connection or answers with HTTP/1. */
+/** grpc-js's messages when the server closes the connection or responds with HTTP/1. */
 const notHttp2: ReadonlySet<string> = new Set(["Failed to connect", "Protocol error"]);
 
-/** Extracts the cause from grpc-js's text about a failed connection. */
+/** Extracts the cause from grpc-js's connection error message. */
 export function dialFailure(text: string): string {
   const match = /Last error: (?:Error: )?(.*?)\.? Resolution note:/.exec(text);
   // grpc-js adds the time, which would make every attempt a new message.

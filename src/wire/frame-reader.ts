@@ -4,7 +4,7 @@ import { viewOf } from "../base/byte-ranges.js";
 
 const two28 = 2 ** 28;
 
-/** Malformed bytes: torn, or of another format. */
+/** A truncated or otherwise malformed frame. */
 export class FrameError extends Error {
   override readonly name = "FrameError";
 }

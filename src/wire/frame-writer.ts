@@ -14,7 +14,7 @@ const shortMax = 127;
 const loopedMax = 24;
 
 const firstBytes = 4096;
-/** Memory that a writer keeps for its next frame. */
+/** The maximum capacity retained between frames. */
 const retainedBytesMax = 256 * 1024;
 
 /** The bytes that a non-negative safe integer takes as a varint. */
@@ -110,7 +110,7 @@ export class FrameWriter {
     this.#length = Math.min(this.#length, length);
   }
 
-  /** A field's key (number · 8 + wire type, below 128), and a non-negative safe integer. */
+  /** Writes a key (field number · 8 + wire type, below 128) and a non-negative safe integer. */
   uint(key: number, value: number): void {
     this.#room(1 + varintBytesMax);
     this.#view.setUint8(this.#length, key);
@@ -124,7 +124,7 @@ export class FrameWriter {
     this.#varint(value);
   }
 
-  /** A field's key, a length and these bytes. */
+  /** Writes a length-delimited field. */
   bytes(key: number, value: Uint8Array): void {
     const { length } = value;
     this.#room(1 + varintBytesMax + length);
@@ -146,14 +146,14 @@ export class FrameWriter {
     this.#length += length;
   }
 
-  /** Whole fields that are encoded already. */
+  /** Appends pre-encoded fields. */
   raw(fields: Uint8Array): void {
     this.#room(fields.length);
     this.#bytes.set(fields, this.#length);
     this.#length += fields.length;
   }
 
-  /** A field's key, a length and this text as UTF-8. */
+  /** Writes a UTF-8 string field. */
   text(key: number, value: string): void {
     const { length } = value;
     this.#room(1 + varintBytesMax + 3 * length);

@@ -26,7 +26,7 @@ export const resultStatus = { hit: 1, miss: 3, stored: 1, conditionNotMet: 2 } a
 
 /** The approximate bytes of a hit besides its value: tag, status, version, ttl and age. */
 const hitBytes = 20;
-/** The outcome of a write: two headers and four numbers. */
+/** The maximum size of a write result: two headers and four numbers. */
 const storedBytesMax = 40;
 
 /** A hit. Its value is `length` bytes of `bytes` from `start` on; `view` covers the same memory. */
@@ -38,7 +38,7 @@ export type HitFields = {
   readonly version: number;
 };
 
-/** The terms on which a near cache may keep a hit: a time, and the tags that can invalidate it. */
+/** The terms on which a near cache may store a hit: a TTL, and the tags that can invalidate it. */
 export type NearTerms = { readonly ttlMs: number; readonly tags: readonly string[] };
 
 /** Marks a key as hot: how long to mitigate it, and whether the client should cache its value. */
@@ -47,8 +47,8 @@ export type HotHint = { readonly ms: number; readonly keep: boolean };
 /**
  * Writes a hit as one result.
  * @param ttlMs milliseconds until it expires; −1 means never
- * @param near only if a near cache asked
- * @param hot only if the key is hot, and the client takes hints
+ * @param near only for a near cache's request
+ * @param hot only if the key is hot, and the client accepts hints
  */
 export function writeHit(
   to: FrameWriter,
@@ -112,7 +112,10 @@ export function writeStored(
 /** The position of the shard that a result reflects. */
 type Fence = { readonly shard: number; readonly epoch: number; readonly sequence: number };
 
-/** Room for the results below. It is less than 128, so each of their lengths takes one byte. */
+/**
+ * The maximum size of the results below. It is less than 128, so each of their lengths takes one
+ * byte.
+ */
 const fencedBytesMax = 112;
 
 export function writeDeleted(

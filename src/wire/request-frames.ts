@@ -22,7 +22,7 @@ export const operationField = {
 /** The field of a SessionOperation with the caller's trace. */
 const traceKey = 0x52;
 
-/** Whole fields that are encoded once, and copied into every frame that needs them. */
+/** Fields that are encoded once, and copied into every frame that needs them. */
 export type Encoded = { readonly view: DataView; readonly at: number; readonly length: number };
 
 export const noFields: Encoded = { view: emptyView, at: 0, length: 0 };
@@ -36,7 +36,7 @@ export function encodedOf(fields: Uint8Array): Encoded {
 export type AttemptFields = {
   /** Identifies the attempt on its stream. */
   tag: number;
-  /** Milliseconds that the caller will still wait. */
+  /** The caller's remaining timeout in milliseconds. */
   deadlineMs: number;
   /** The shard's epoch that the attempt was routed by. 0 means none. */
   epoch: number;
@@ -46,7 +46,7 @@ export type AttemptFields = {
   trace?: Uint8Array | undefined;
 };
 
-/** Room for an operation's headers and numbers, however large these are. */
+/** An upper bound on the size of an operation's headers and numeric fields. */
 const numbersBytesMax = 128;
 
 /**
@@ -96,7 +96,7 @@ function putBytes(to: DataView, at: number, key: number, bytes: Uint8Array): num
 
 /** The fields of a read whose caller can load the value. */
 export type LoadFields = {
-  /** The number of the LeaseMode. */
+  /** The LeaseMode enum value. */
   readonly lease: number;
   /** Milliseconds; 0 means do not wait. */
   readonly waitMs: number;
@@ -110,7 +110,7 @@ export type GetFields = {
   readonly namespace: Encoded;
   /** The key. */
   readonly item: Encoded;
-  /** The number of the ReadMode; 0 means unset. */
+  /** The ReadMode enum value; 0 means unset. */
   readonly readMode: number;
   /** Whether the caller has a near cache. */
   readonly near: boolean;
@@ -119,7 +119,7 @@ export type GetFields = {
   /** The highest sequence of the key's shard that the caller has written; 0 means none. */
   readonly atLeast?: number;
   readonly load?: LoadFields | undefined;
-  /** For reads from a replica: the number of GetRequest.Loader. */
+  /** For replica reads: the GetRequest.Loader enum value. */
   readonly loader?: number | undefined;
 };
 
@@ -165,7 +165,7 @@ export type SetFields = {
   readonly ttlMs: number;
   /** Rare fields of the SetRequest. */
   readonly rare: Encoded;
-  /** The number of the WriteConcern; 0 means unset. */
+  /** The WriteConcern enum value; 0 means unset. */
   readonly writeConcern: number;
   /** The load stamp of the miss that made the caller load the value; 0 means none. */
   readonly loadStamp: number;
@@ -205,7 +205,7 @@ export class OperationFrame {
   end = 0;
   /** For a cancel: the tag to cancel. */
   cancelled = 0;
-  /** The location of the caller's trace; both 0 = it has none. */
+  /** The location of the caller's trace context; both are 0 if absent. */
   traceAt = 0;
   traceEnd = 0;
 

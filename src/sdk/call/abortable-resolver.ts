@@ -22,7 +22,7 @@ class AbortableResolver implements experimental.Resolver {
     const signal: unknown = options[signalOption];
     const filter: experimental.ResolverListener = (result, ...more) => {
       if (!result.ok) return listener(result, ...more);
-      // grpc-js hands the address to `net.connect`, which takes a signal beside host and port.
+      // grpc-js passes the address to `net.connect`, which accepts a signal besides host and port.
       const value = result.value.map(({ addresses }) => ({
         addresses: addresses.map((address) => ({ ...address, signal })),
       }));

@@ -35,7 +35,7 @@ export class Identities {
     return isReady(client) ? this.#connected.get(client) : undefined;
   }
 
-  /** Queries the node. A failure is reported as for a call that waited and was never sent. */
+  /** Queries the node. On failure, returns the status with which buffered calls fail. */
   query(address: string): Promise<Identity | CloseStatus> {
     const pool = this.#pool;
     if (pool.isClosed) return Promise.resolve(unsentCloseStatus("this client is closed"));

@@ -16,7 +16,10 @@ export class InFlightWrites {
     return write;
   }
 
-  /** Counts a write until {@link ended} is called for it, which saves the promise of `add`. */
+  /**
+   * Counts a write until {@link ended} is called for it, which avoids the promise that `add`
+   * allocates.
+   */
   begun(): void {
     this.#count++;
   }

@@ -100,7 +100,7 @@ export class NodeHealth {
     return this.#excluded.size > 0 || now < this.#suspectUntil;
   }
 
-  /** Whether other nodes should be asked first. */
+  /** Whether other nodes should be tried first. */
   isSuspect(address: string, now: number): boolean {
     return this.#excluded.has(address) || now < this.suspectUntil(address) + untriedMs;
   }

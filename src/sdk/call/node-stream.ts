@@ -32,7 +32,7 @@ export type NodeStreamParts = {
   readonly pool: Pick<ChannelPool, "requestStream">;
   readonly health: NodeHealth;
   readonly turn: Turn;
-  /** Milliseconds in which the node must show that it is alive. */
+  /** The timeout of an attempt or liveness probe, in milliseconds. */
   readonly tryTimeoutMs: number;
   readonly ackedUpTo: () => number;
   /** Whether nodes may report hot keys. Default: false. */
@@ -53,7 +53,7 @@ const initialLimit = 512;
 const limitMin = 64;
 const quickMs = 100;
 const slowMs = 250;
-/** However slow a node or its link is, this many operations may be in flight to it. */
+/** The minimum in-flight window, however slow the node or its link is. */
 const unreadMin = 4;
 /** The queueing delay that is reported to the node, and the interval between reports. */
 const reportMs = 250;
@@ -123,7 +123,7 @@ export class NodeStream {
   #attempts: (Attempt | undefined)[] = [];
   readonly #freeTags: number[] = [];
   #open = 0;
-  /** Bytes of the unanswered attempts. */
+  /** The total size of in-flight attempts. */
   #openBytes = 0;
   /** Operations that exceed the node's current window. */
   readonly #backlog = new RingBuffer<Attempt>();
@@ -144,10 +144,10 @@ export class NodeStream {
   #sent = 0;
   /** The latest stream position with a response, and the time of the node's last response. */
   #reached = 0;
-  /** How many attempts may still be repeated elsewhere in this sweep, and how many at its start. */
+  /** The retries left in this sweep, and the allowance per sweep. */
   #probes = 0;
   #probesAtOnce = probesMin;
-  /** When an operation was last written while no other was unanswered. */
+  /** When the stream last went from idle to busy. */
   #requestedAt = Number.NEGATIVE_INFINITY;
   #answeredAt = Number.NEGATIVE_INFINITY;
   /** When the connection last accepted data. */
@@ -225,7 +225,7 @@ export class NodeStream {
       if (attempt !== undefined) this.#checkAttempt(attempt, now);
     this.#pruneBacklog(now);
     this.#reportQueue(now);
-    // The window may be full of operations that the node holds, which only a later response shows.
+    // The window may be full of requests blocked at the node. Only a later response reveals that.
     const isBlocked =
       this.#backlog.length > 0 && this.#isUnreadFull() && this.#answeredAt <= this.#sweptAt;
     if (isBlocked && !this.#liveness.isPending) this.#write(this.#liveness.createAttempt(now));
@@ -235,7 +235,7 @@ export class NodeStream {
     this.#probesAtOnce = all ? Math.min(probesMax, 2 * this.#probesAtOnce) : probesMin;
   }
 
-  /** The node cannot see this queue, but its health report should. */
+  /** Reports the client-side queueing delay, for the node's health report. */
   #reportQueue(now: number): void {
     if (now - this.#reportedAt < reportMs || this.#stream === undefined) return;
     const waitedMs = now - (this.#backlog.at(0)?.startedAt ?? now);
@@ -285,13 +285,13 @@ export class NodeStream {
     return true;
   }
 
-  /** A delete may be an invalidation, and a retry may follow an attempt that is still open. */
+  /** Never sheds locks, deletes (possibly invalidations), or retries of a possibly open attempt. */
   #sheds({ operation, isRepetition, startedAt, timeoutMs }: Attempt, now: number): boolean {
     if (isRepetition || operation.kind === "delete" || operation.kind === "lock") return false;
     return this.#shedder.sheds(now - startedAt, timeoutMs, now);
   }
 
-  /** How long the node has left requests unanswered. */
+  /** How long the node has been unresponsive with requests in flight. */
   #silentMs(now: number): number {
     return now - Math.max(this.#answeredAt, this.#requestedAt);
   }
@@ -393,8 +393,7 @@ export class NodeStream {
     this.#frameOperations++;
     const isFull =
       this.#frameOperations >= this.#flushThreshold || this.#frame.length >= frameBytesMax;
-    // While operations come one at a time, waiting for the end of the turn gains nothing. If more
-    // follow in this turn after all, they go into a frame of their own.
+    // Serial operations gain nothing from batching. Any that follow in this turn get a new frame.
     const isSerial = this.#open === 1 && this.#peak > 0 && this.#peak < 2;
     if (isFull || isSerial) this.#send();
     else this.#sendSoon();
@@ -646,13 +645,13 @@ function skipsQueue({ operation, isRepetition }: Attempt): boolean {
   return operation.kind === "fill" || (isRepetition && operation.requestSeq !== 0);
 }
 
-/** No retry elsewhere: requests to all other nodes go through this process as well. */
+/** Not retried on another node, since the bottleneck is this process. */
 function backlogFullError(): CacheError {
   const text = `the client's send queue is full (${backlogMax} operations); reduce concurrency`;
   return new CacheError("OVERLOADED", text);
 }
 
-/** The client does not retry it either, since it would only queue again. */
+/** Not retried, since the request would only queue again. */
 function shedError(address: string): CacheError {
   const text = `requests for ${address} arrive faster than it or its link can serve them`;
   return new CacheError("OVERLOADED", `${text}; this one was not sent, retry later`);

@@ -31,7 +31,7 @@ export type Operation<Result = unknown> = {
   readonly requestSeq: number;
   /** Whether a backup may serve the read. */
   readonly anyReplica: boolean;
-  /** Whether its key is hot, so that any node should be asked rather than the nearest replica. */
+  /** Whether its key is hot, so that reads are spread over all nodes. */
   readonly spreads?: boolean;
   /** Writes it as one operation of a SessionRequest. */
   write(to: FrameWriter, attempt: AttemptFields): void;
@@ -54,7 +54,7 @@ export function isMutation(kind: OperationKind): boolean {
   return kind !== "get";
 }
 
-/** Values from this size in bytes on count as large. */
+/** The minimum size in bytes of a large value. */
 const largeBytes = 64 * 1024;
 
 const reply = new ReplyFrame();
@@ -62,7 +62,7 @@ const { GetResponse, SetResponse } = cache.v1;
 
 /**
  * Builds the result of a read from its reply. The reply object is reused for the next read.
- * @param value undefined on a miss; `status` tells which kind
+ * @param value undefined on a miss; `status` gives the kind
  * @param node the node that responded
  */
 export type ReadReply<Value, Result> = (
@@ -103,7 +103,7 @@ export type ReadExtras<Value> = {
 
 const noExtras = {};
 
-/** The fields of a read, and its key as the caller gave it, in memory that is never modified. */
+/** The fields of a read, and its key in its original form, which is never mutated. */
 export type ReadFields = GetFields & { readonly item: ItemBytes; readonly key: Key };
 
 export class GetOperation<Value, Result> implements Operation<Result> {
@@ -160,7 +160,7 @@ export class GetOperation<Value, Result> implements Operation<Result> {
     return this.#result(reply, value, node);
   }
 
-  /** Reads a response with rare fields, for example one from another node. */
+  /** Reads a response with rare fields, for example one served by another node. */
   #readGenerated(from: FrameReader, result: ResultFrame, node: string): Result {
     const whole = GetResponse.decode(from.buffer.subarray(result.at, result.end));
     reply.status = whole.status;

@@ -1,6 +1,6 @@
-// How much of the cluster a client can reach. In an outage no node responds; in a partition only
-// the nodes of the client's region do. Either makes operations fail fast, while one background loop
-// probes for recovery. `NodeHealth` tracks the individual nodes.
+// Tracks how much of the cluster a client can reach. In an outage no node responds; in a partition
+// only the nodes of the client's region do. Either makes operations fail fast, while one background
+// loop probes for recovery. `NodeHealth` tracks the individual nodes.
 
 import { failureOf, outageError } from "./call-failure.js";
 import type { Detours } from "./detours.js";
@@ -59,7 +59,7 @@ const notSilent = Number.POSITIVE_INFINITY;
 export class ClusterReachability {
   readonly #parts: ReachabilityParts;
   #isDown = false;
-  /** When the first operation since the last response began, if it has failed. */
+  /** The start of the earliest operation that has failed since the last response. */
   #silentSince = notSilent;
   #entry: string | undefined;
   /** When each node last reported that it is partitioned. */

@@ -38,9 +38,9 @@ export class Retries implements RouteHistory {
   #routedAt: Epoch = epoch(0);
   #attempts = 0;
   #fannedOut = false;
-  /** Unanswered attempts. */
+  /** The number of in-flight attempts. */
   #open = 0;
-  /** All attempts, if nodes may keep the caller waiting. */
+  /** All attempts of a blocking operation. */
   #waiting: Attempt[] | undefined;
   /** Whether an attempt may have taken effect. */
   #uncertain = false;
@@ -187,7 +187,7 @@ export class Retries implements RouteHistory {
     this.#waiting.push(attempt);
   }
 
-  /** Extends the time by how long a node kept the caller waiting. */
+  /** Extends the retry window by the time that an attempt was blocked at its node. */
   #discountPause({ startedAt }: Attempt): void {
     const waited = Math.max(0, this.#parts.now() - startedAt);
     this.#startBy = Math.min(this.#run.deadline, this.#startBy + waited);
@@ -240,7 +240,7 @@ export class Retries implements RouteHistory {
     return nextDelay({ attempt, attemptsMax, now: now(), deadline }, backoff);
   }
 
-  /** Makes the next attempt go elsewhere. */
+  /** Marks a node as tried, so that the next attempt goes elsewhere. */
   #record(address: string): void {
     this.tried = [...this.tried, { address, epoch: this.#routedAt }];
   }

@@ -27,8 +27,8 @@ export function backoffDelay(attempt: number, options: BackoffOptions): number {
 }
 
 /**
- * How long attempt number `attempt` (from 1) may stay unanswered. It grows, so that a slow node is
- * not mistaken for a dead one.
+ * The timeout of attempt number `attempt` (from 1). It grows, so that a slow node is not mistaken
+ * for a dead one.
  */
 export function tryTimeout(attempt: number, baseMs: number): number {
   return attempt === 1 ? baseMs : baseMs * Math.min(4, 1.5 ** Math.min(attempt - 1, 8));
@@ -99,8 +99,8 @@ export class RetryBudget {
 }
 
 /**
- * The delay before the next attempt. undefined when the attempts are used up, or the deadline would
- * pass first.
+ * The delay before the next attempt; undefined if no attempts are left or the deadline would pass
+ * first.
  */
 export function nextDelay(input: RetryInput, options: BackoffOptions): number | undefined {
   if (input.attempt >= input.attemptsMax) return undefined;

@@ -3,7 +3,7 @@
 
 import { nextTick } from "../next-tick.js";
 
-/** How many times the time may be read in one turn before the clock is read again. */
+/** The number of calls in one turn that share a clock reading. */
 const callsPerCheck = 8;
 
 export class Turn {

@@ -73,7 +73,7 @@ export function callUnary<Request, Reply>(
 }
 
 /**
- * Checks that a request is encoded as the caller gave it. protobuf would encode text in place of a
+ * Checks that a request survives encoding unchanged. protobuf would encode text in place of a
  * number as 0, and for example fail over a shard that the caller did not specify.
  * @throws {CacheError} INVALID_ARGUMENT naming the field
  */

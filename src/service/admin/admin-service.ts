@@ -30,7 +30,7 @@ import { fullNodeReport, fullReportsSince, type NodeReport, nodeReport } from ".
 import { queryNodes } from "./query-nodes.js";
 import { Waiters } from "./waiters.js";
 
-/** A committed change, or the reason why there is none. */
+/** The result of a change: committed, or failed with an error. */
 export type Changed =
   | { readonly ok: true; readonly result: Extract<CommandResult, { ok: true }> }
   | { readonly ok: false; readonly error: CacheError };
@@ -56,10 +56,7 @@ type SetRequest = {
   readonly expectVersion: number;
 };
 
-/**
- * `known` means the result under any leader; `refused` means the result, if the state is the
- * newest.
- */
+/** `answered` is final under any leader; `refused` is final only if the state is current. */
 type PlannedSet =
   | { readonly kind: "change"; readonly command: SetNamespace }
   | { readonly kind: "answered"; readonly changed: Changed }
@@ -264,7 +261,7 @@ export class AdminService {
     });
   }
 
-  /** Keys cannot move to another slot, so a namespace that has any keeps its `one_slot`. */
+  /** Rejects a change of `one_slot` if the namespace has keys, since keys cannot change slots. */
   #setUnlessUsed(
     command: SetNamespace,
     options: AdminChangeOptions,
@@ -316,7 +313,7 @@ export class AdminService {
     return { kind: "change", command };
   }
 
-  /** The base with these assignments, if the cluster can store the result. */
+  /** Applies assignments to `base`. Fails if the cluster version cannot store the result. */
   #configOf(
     assignments: Readonly<Record<string, string>>,
     base: NamespaceConfig,
@@ -336,7 +333,7 @@ export class AdminService {
       readonly shard: number;
       readonly to: string;
       readonly reason: string;
-      /** See `handover-shard`. */
+      /** See `hand-over-shard`. */
       readonly relieves?: boolean;
     },
     options: AdminChangeOptions,

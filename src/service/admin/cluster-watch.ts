@@ -39,7 +39,7 @@ const statusMs = 1000;
 const trafficMs = 2000;
 /** The response timeout for other nodes. */
 const responseMs = 1000;
-/** Before this cluster version, other nodes cannot be asked for their traffic. */
+/** The first cluster version that supports traffic queries. */
 const neededVersion = 2;
 
 export class ClusterWatch {

@@ -12,7 +12,7 @@ import type { Waiters } from "./waiters.js";
 export type StateAge = {
   /** Whether the leader confirmed that nothing newer was committed before the read. */
   readonly confirmed: boolean;
-  /** For how many milliseconds this node has known no leader; 0 means that it knows one. */
+  /** How long this node has been without a leader; 0 if it has one. */
   readonly leaderlessMs: number;
 };
 

@@ -50,7 +50,7 @@ export function needsOffload({ busy, hot }: NodeWork): boolean {
 
 /**
  * The best handover that relieves a node, if any.
- * @param requests how many requests each shard has had
+ * @param requests the request count of each shard
  */
 export function offloadOf(
   from: NodeId,
@@ -140,8 +140,8 @@ export class HotNodeOffload {
   }
 
   /**
-   * An offloaded shard whose original node is no longer busy. Shards that something else has moved
-   * are forgotten.
+   * An offloaded shard whose original node is no longer busy. Shards moved for other reasons are no
+   * longer tracked.
    */
   #moveBack(state: ControlState, work: ReadonlyMap<NodeId, NodeWork>): Offload | undefined {
     for (const [id, { home, epoch }] of this.#offloaded) {

@@ -57,7 +57,7 @@ type Parts = {
   readonly hasKeys: NonNullable<AdminServiceOptions["hasKeys"]>;
 };
 
-/** The problems that one error lists; it has to fit into a gRPC trailer. */
+/** The maximum number of problems per error, which must fit into a gRPC trailer. */
 const problemsMax = 3;
 
 export class Policies {
@@ -171,7 +171,7 @@ function planOf(request: PolicyRequest, state: ControlState): Plan | CacheError 
     namespaces: retained?.entries ?? namespaces,
     users: spared?.entries ?? users,
   });
-  // A kept setting may conflict with one that the policy changes.
+  // A retained setting may conflict with one that the policy changes.
   if (problems.length > 0) return invalid([...problems, ...warnings]);
   const pruning = { prunesNamespaces, prunesUsers, discards: [] };
   const wanted = {

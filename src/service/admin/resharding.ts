@@ -159,7 +159,7 @@ export class Resharding {
 
   /**
    * The moves that a rebalance would make now.
-   * @param respond gets the plan, or the reason why there is none
+   * @param respond receives the plan or an error
    */
   plan(
     request: { readonly onto: string },

@@ -74,7 +74,7 @@ export class ShardExports {
     });
   }
 
-  /** @throws {CacheError} after which the caller has to begin the shard again */
+  /** @throws {CacheError} if the caller must restart the shard's export */
   next(request: ExportRequest): ExportPart {
     const session = request.session === "" ? this.#open(request) : this.#resume(request);
     const { driver, shard, ids } = session;

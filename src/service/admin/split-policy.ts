@@ -46,7 +46,7 @@ const hotFactor = 4;
 const shardsPerMemory = 8;
 /** With fewer shards for each node, a busy node cannot share its work evenly. */
 const shardsPerNodeMin = 4;
-/** No automatic split leads to more shards than this. */
+/** The maximum shard count that automatic splits may reach. */
 const shardsMax = { perNode: 32, atLeast: 128 };
 /** If a half keeps this share of the requests, they are for a single slot: no split can help. */
 const oneSlotShare = 0.8;
@@ -153,7 +153,7 @@ export class SplitPolicy {
   }
 }
 
-/** No shard with less than this is split automatically. */
+/** The minimum load at which a shard is split automatically. */
 export function splitLimits(
   { memories }: LoadSample,
   { above, floor = defaultFloor }: SplitPolicyOptions,

@@ -37,7 +37,7 @@ type Lookup = {
   readonly next: Lookup | undefined;
 };
 
-/** It is also the item under the current key, which is valid until another key is used. */
+/** Also serves as the item of the current key, which is valid until another key is used. */
 export class BatchView implements StepItems, StepItem {
   readonly mayDefer = true;
   readonly hasLargeRecords = true;
@@ -46,7 +46,7 @@ export class BatchView implements StepItems, StepItem {
   key: Uint8Array = emptyBytes;
   value: Uint8Array = emptyBytes;
   version = 0 as Sequence;
-  /** The primary of the current key; undefined if it is not here, and the view cannot be used. */
+  /** The current key's primary. Undefined if it is remote, which makes the view unusable. */
   primary: ShardFastPath | undefined = undefined;
   change: BatchChange | undefined = undefined;
   readonly #batch: FastPath;
@@ -60,9 +60,9 @@ export class BatchView implements StepItems, StepItem {
   #isRead = false;
   /** Undefined if the key has not been looked up. */
   #exists: boolean | undefined = undefined;
-  /** By the shard's clock; 0 = never. */
+  /** In shard time; 0 means no expiry. */
   #expiry = 0 as ShardTime;
-  /** That of the stored item; 0 = never or unknown, −1 = there is none. */
+  /** The stored item's expiry: 0 if none or unknown, −1 if the item does not exist. */
   #storedExpiry = 0;
   #isCounting = false;
   /** Whether the current command's lookup of the current key is counted. */
@@ -91,7 +91,7 @@ export class BatchView implements StepItems, StepItem {
   /**
    * Logs the change, if any, which invalidates the values that were read. Returns false if it is
    * declined.
-   * @param replyCode what a retry with this identity is answered
+   * @param replyCode the reply to a retry with the same identity
    */
   commit(identity?: RequestIdentity, replyCode = 0): boolean {
     if (this.change === undefined && identity === undefined) return true;

@@ -1,8 +1,8 @@
 // Forwards runs of Redis commands to their primaries, in one call per peer and event loop iteration
-// (PROTOCOL §16). The caller repeats a command that is declined or lost as a request of its own.
+// (PROTOCOL §16). The caller retries a declined or lost command individually.
 //
 // Invariant: a run's commands on one slot share a frame, and those that take effect are a prefix of
-// them. A write has an identity and its record stores the reply, so a repetition has no effect.
+// them. A write has an identity and its record stores the reply, so a retry has no effect.
 // Hot path: bench:mix.
 
 import { after, type Instant } from "../../base/time.js";
@@ -41,7 +41,7 @@ export class RunForwarder {
   readonly #node: DataNode;
   #unsent: Frame[] = [];
   readonly #awaited = new Set<Frame>();
-  /** Commands that wait for each node, so that a stalled one cannot use up the others' limit. */
+  /** In-flight commands per node, so that a stalled node cannot exhaust the others' limit. */
   readonly #inFlight = new Map<NodeId, number>();
   #mapSeen: ShardMap | undefined;
 
@@ -57,7 +57,7 @@ export class RunForwarder {
     return this.#node.state.clusterVersion >= runsSince && !this.#node.isCutOff();
   }
 
-  /** The slot's shard, if its primary is another node that takes runs. */
+  /** The slot's shard, if its primary is another node that accepts runs. */
   targetOf(slot: Slot): Shard | undefined {
     const { self } = this.#node;
     const { shards, slotTable, nodes } = this.#node.map();

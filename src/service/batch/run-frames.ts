@@ -26,12 +26,12 @@ const replies = new ReplyWriter();
 export type Run = {
   readonly namespace: string;
   readonly version: RespVersion;
-  /** Their requests. */
+  /** The encoded requests. */
   readonly input: DataView;
-  /** Those for other nodes, and how many of them have no outcome yet. */
+  /** The commands for other nodes, and the number still pending. */
   readonly commands: readonly RemoteCommand[];
   awaited: number;
-  /** @param ms how long its last frame took */
+  /** @param ms the latency of the run's last frame */
   ended(ms: number): void;
 };
 
@@ -40,18 +40,18 @@ export class RemoteCommand {
   readonly shard: Shard;
   readonly slot: Slot;
   isRead = true;
-  /** Its request in the run's input; with `isKey`, only the bulk string of a key to get. */
+  /** The request's range in the run's input; with `isKey`, only the bulk string of a key to get. */
   at = 0;
   end = 0;
   isKey = false;
-  /** A write's number. After an `unknown` outcome, repeat it with that, and then conclude it. */
+  /** A write's sequence number. Reuse it to retry an `unknown` outcome, then conclude it. */
   requestSeq = 0;
-  /** `declined` = it has had no effect. */
+  /** A `declined` command had no effect. */
   outcome: "answered" | "declined" | "unknown" | "timed-out" = "declined";
   reply = emptyView;
   replyAt = 0;
   replyLength = 0;
-  /** Of its record; `noSequence` = it has none. */
+  /** The sequence of the command's record, or `noSequence` if it wrote none. */
   sequence: Sequence = noSequence;
 
   constructor(run: Run, shard: Shard, slot: Slot) {
@@ -81,7 +81,7 @@ export type FrameExecutor = {
    * Writes the reply and returns its record's sequence. Returns undefined if it has had no effect.
    */
   serve(command: ReceivedCommand, replies: ReplyWriter): Sequence | undefined;
-  /** Returns false if the lease has ended, so no reply may leave. */
+  /** Returns false if the lease has expired, in which case no reply may be sent. */
   end(): boolean;
 };
 
@@ -140,7 +140,7 @@ function senderOf(reader: Reader, view: DataView): ReceivedCommand {
 }
 
 /**
- * Gives the commands their outcomes. Returns false if these are unknown.
+ * Sets each command's outcome. Returns false if the outcomes are unknown.
  * @throws {DecodeError} when the response is malformed
  */
 export function decodeResponse(response: Uint8Array, commands: readonly RemoteCommand[]): boolean {

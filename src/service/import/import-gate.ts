@@ -50,7 +50,7 @@ const resendMsMin = 300;
 
 export class ImportGate {
   readonly #parts: ImportGateParts;
-  /** The writes that run here for namespaces with an import. */
+  /** In-flight local writes to namespaces that are being imported. */
   readonly #writes = new Set<{ readonly namespace: string }>();
   #seen: Namespaces | undefined;
   #phases: ReadonlyMap<string, ImportPhase> = new Map();

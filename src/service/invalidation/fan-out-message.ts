@@ -28,7 +28,7 @@ export type SharedRequest = Omit<InvalidateShardRequest, "slots">;
 
 export type FanOutRequest = {
   readonly request: SharedRequest;
-  /** Whether a shard may confirm tags that it cannot hold without a record. */
+  /** Whether a shard that cannot contain the tags may confirm without logging a record. */
   readonly maySkip: boolean;
   /** Whether such a confirmation must cover all earlier changes of the shard. */
   readonly isBarrier: boolean;
@@ -65,8 +65,8 @@ export const invalidateRequest = message(
 export type PartResult = ReceiptPart | "refused" | "indeterminate";
 
 /**
- * The results are in the order of the request, and confirm a shard only at its epoch there. Under
- * another map version the primary may have counted other replicas, so nothing is delivered then.
+ * Results are in request order, and confirm a shard only at the requested epoch. If the map
+ * versions differ, the primary may have counted other replicas, so no part counts as delivered.
  */
 type ResponseFormat = {
   readonly method: CallMethod;
@@ -104,7 +104,7 @@ const currentFormat: ResponseFormat = {
   },
 };
 
-// Up to cluster version 4, each result is a whole reply.
+// Up to cluster version 4, each result is a full reply.
 
 export const invalidateResponse = message(
   list(

@@ -170,11 +170,11 @@ export class FanOut {
       };
       const respond: Respond = (executed) => {
         if (!executed.ok) {
-          // An attempt that failed late must not restart the wait for an owner.
+          // An attempt that failed late must not restart the wait for a primary.
           const ownerWaitMs = limits.ownerWaitMs - (node.clock.now() - now);
           const isRepeated = executed.error.outcome === "indeterminate";
           if (ownerWaitMs <= 0) heard(partOf(node.map(), slots, executed), slots, at);
-          // Not at once, since the shard may be in the middle of a role change.
+          // Deferred, since the shard may be in the middle of a role change.
           else node.timers.soon(() => route({ isRepeated, ownerWaitMs }));
           return;
         }
@@ -212,7 +212,7 @@ export class FanOut {
     });
   }
 
-  /** undefined = every shard must log the invalidation. */
+  /** Returns undefined if every shard must log the invalidation. */
   #probeOf(request: SharedRequest, isBarrier: boolean, now: Instant): TagProbe | undefined {
     const { namespace, tags, local } = request;
     const id = this.#node.state.namespaces.get(namespace)?.id;
@@ -228,7 +228,7 @@ export class FanOut {
   }
 }
 
-/** The requested slots that the answering shard does not own. */
+/** The requested slots that the responding shard does not own. */
 function restOf(requested: SlotRange, reached: SlotRange): SlotRange | undefined {
   return reached.hi >= requested.hi ? undefined : { lo: slot(reached.hi + 1), hi: requested.hi };
 }

@@ -39,11 +39,11 @@ export type Invalidation = {
   /** The caller's region, if specified. Default: that of this node. */
   readonly region?: string;
   readonly deadline: Instant;
-  /** The trace of the caller, for the log. */
+  /** The caller's trace context, for logging. */
   readonly trace?: TraceContext | undefined;
 };
 
-/** The result of an invalidation. `complete` = all affected slots confirmed it. */
+/** The result of an invalidation. It is `complete` if all affected slots confirmed it. */
 export type InvalidationReceipt = {
   /** For {@link Receipts.trace}. */
   readonly id: string;
@@ -172,7 +172,9 @@ export class InvalidationService {
     }
   }
 
-  /** All shards have answered. Waits for the further replicas that the caller asked for. */
+  /**
+   * Runs once all shards have responded, and waits for any further replicas that `wait` requires.
+   */
   #finish(
     invalidation: Invalidation,
     began: Instant,
@@ -213,10 +215,7 @@ export class InvalidationService {
     if (!waits) respond({ ok: true, receipt: receiptOf(id, parts, new Map()) });
   }
 
-  /**
-   * A caller whose local nodes are unreachable may use a remote one, but still means its own
-   * region.
-   */
+  /** Prefers the caller's region, since the caller may be connected to a node in another one. */
   #regionOf({ region }: Invalidation): string | undefined {
     const { nodes } = this.#node.map();
     const isAvailable = [...nodes.values()].some((one) => {

@@ -65,7 +65,7 @@ const since = { poll: 2, longPoll: 4 };
 
 export class PeerPolls {
   readonly #node: DataNode;
-  /** Kept between polls, because a reader remembers the names of deleted namespaces. */
+  /** Retained between polls, because a reader caches the names of deleted namespaces. */
   readonly #readers = new Map<ShardId, ShardReader>();
   readonly #held = new Map<NodeId, HeldPoll>();
 

@@ -23,7 +23,7 @@ type ObservedShard = {
 };
 type Near = { readonly listener: Listener; ms: number | undefined };
 
-/** The maximum number of pending requests. Further ones are answered at once with what is known. */
+/** The maximum number of pending requests. Further ones get a partial result immediately. */
 const openMax = 1024;
 /** The fraction of the caller's timeout that this node may use. */
 const waitShare = 0.8;
@@ -50,7 +50,7 @@ export class ReachObserver {
     node.onStop(() => this.#check(() => true, true));
   }
 
-  /** Answers once all have confirmed, or at the deadline. */
+  /** Calls `done` once all have confirmed, or at the deadline. */
   observe(request: ReachRequest, deadline: Instant, done: (reach: Reach) => void): void {
     const listeners = request.region === undefined ? this.#listeners(request) : [];
     const observation = new Observation(this.#node, this.#subscriptions.links, request, {
@@ -146,7 +146,7 @@ class Observation {
     }
   }
 
-  /** Checks for confirmations. If none is missing or time is up, answers and returns true. */
+  /** Checks for confirmations. If none is missing or time is up, calls `done` and returns true. */
   check(isOver: boolean): boolean {
     const now = this.#node.clock.now();
     let open = 0;
@@ -221,7 +221,7 @@ function isPartitioned({ state }: DataNode, region: string): boolean {
   });
 }
 
-/** Whether a node that is partitioned may continue answering reads of the namespace. */
+/** Whether a partitioned node may keep serving reads of the namespace. */
 function mayServeStale({ state }: DataNode, namespace = ""): boolean {
   const { readMode, staleIfCutOff } = state.namespaces.get(namespace)?.config ?? {};
   const allowsStale = readMode === "session" || readMode === "any" || staleIfCutOff === true;
@@ -249,7 +249,7 @@ function observedShardsOf(
   const { positions, region } = request;
   const linkNames = awaitedLinks(node, request);
   const { nodes } = node.map();
-  // A node that is partitioned may still answer from replicas that the map no longer lists.
+  // A partitioned node may still serve from replicas that the map no longer lists.
   const partitioned = [...node.state.nodes.values()].filter((one) => {
     return awaitsAll && one.state === "FENCED" && holdsItems(one);
   });
@@ -275,13 +275,13 @@ function observedShardsOf(
 
 function has(node: DataNode, { driver, sequence }: ObservedShard, member: Member): boolean {
   const { record, replica } = driver;
-  // What it serves is unknown, regardless of what it has applied.
+  // A fenced node may serve stale data, regardless of what it has applied.
   if (node.map().nodes.get(member.node)?.state === "FENCED") return false;
   if (sameMember(member, record?.primary)) return replica.last() >= sequence;
   // Most replicas are in sync, and all of those have what the primary counts as acknowledged.
   if (replica.acked() >= sequence && record && hasMember(record.inSync, member)) return true;
   const { copies } = replica.status();
   const peer = copies.find((one) => sameMember(one.member, member));
-  // A replica that has left the shard answers no reads.
+  // A replica that has left the shard serves no reads.
   return peer === undefined || peer.acked >= sequence;
 }

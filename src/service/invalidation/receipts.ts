@@ -114,7 +114,7 @@ export class Receipts {
     return id;
   }
 
-  /** Remembers an invalidation that all replicas of all `shards` have applied. Returns its id. */
+  /** Records an invalidation that all replicas of all `shards` have applied. Returns its id. */
   addDelivered(delivered: Delivered, shards: ShardMap["shards"]): string {
     const id = this.#nextId();
     this.#store(id, new DeliveredReceipt(delivered, shards, this.#node.clock.now()));
@@ -134,7 +134,7 @@ export class Receipts {
 
   /**
    * The trace of an invalidation. Undefined if its node has dropped it or is gone, "silent" when
-   * the node does not answer.
+   * the node does not respond.
    */
   trace(
     id: string,
@@ -318,7 +318,7 @@ class Receipt {
     this.#origins.clear();
   }
 
-  /** Waits for a shard's replicas to have the part. False if a later part is already waited for. */
+  /** Tracks a part for a shard. Returns false if a later sequence is already tracked. */
   #follow(
     shard: ShardId,
     { epoch: at, sequence: last }: TrackedInvalidation["parts"][number],

@@ -6,7 +6,7 @@ import { earlier, type Instant } from "../../base/time.js";
 import { limits } from "../../model/limits.js";
 import type { Timer, Timers } from "../../ports/timers.js";
 
-/** What a round needs to know of an invalidation. */
+/** The invalidation fields that a round uses. */
 type Call = { readonly tags: readonly string[]; readonly deadline: Instant };
 
 type Round<Request, Result> = {

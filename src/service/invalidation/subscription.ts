@@ -28,19 +28,19 @@ export type Subscriber = {
   /** The name that operators see. */
   readonly name: string;
   readonly namespaces: NamespaceFilter;
-  /** Namespaces whose receipts do not wait for it. */
+  /** Namespaces whose receipts do not wait for this subscriber. */
   readonly unawaited?: ReadonlySet<string>;
   /** Whether its cached values stay in use no matter how long it is unresponsive. */
   readonly neverLapses?: boolean;
   /** Whether it acts only on tag and namespace events. */
   readonly ignoresKeys?: boolean;
-  /** The link that it delivers for. It then reads the link log, and confirms by its reports. */
+  /** Set for a link worker, which reads the link log and confirms through its reports. */
   readonly link?: LinkReader | undefined;
   /** Sends updates. If it returns false, send no more until {@link Subscription.drained}. */
   send(notification: Notification): boolean;
 };
 
-/** A subscriber's position in one shard. Epoch 0 means it begins now. */
+/** A subscriber's position in one shard. Epoch 0 means the current end of the log. */
 export type ReadPosition = {
   readonly shard: ShardId;
   readonly epoch: Epoch;
@@ -112,7 +112,7 @@ export class Subscription {
     return this.#subscriber.name;
   }
 
-  /** Until when a receipt for a namespace waits for it, unless it confirms. */
+  /** The time until which a receipt waits for this subscriber's confirmation. */
   awaitedUntil({ namespace = "", isKeysOnly }: InvalidationScope): Instant {
     const { unawaited, neverLapses, ignoresKeys, link } = this.#subscriber;
     if (link !== undefined) return longAgo;
@@ -162,7 +162,7 @@ export class Subscription {
     return cursor !== undefined;
   }
 
-  /** The subscriber requests confirmation that it is up to date. */
+  /** Handles the subscriber's request to confirm that it is up to date. */
   probe(number: number): void {
     if (this.#subscriber.link === undefined) this.#probe = number;
     // Under steady writes, a link's probe would never be answered if the next one replaced it.
@@ -197,7 +197,7 @@ export class Subscription {
     this.flush();
   }
 
-  /** The subscriber has applied everything before a mark. */
+  /** Records that the subscriber has applied everything before a mark. */
   reached(mark: number): void {
     const ended = this.#awaited.filter((one) => one.mark <= mark);
     this.#awaited = this.#awaited.filter((one) => one.mark > mark);

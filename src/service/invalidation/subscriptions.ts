@@ -23,10 +23,10 @@ export type Subscribed = Pick<Subscription, "probe" | "reached" | "drained"> & {
   close(): void;
 };
 
-/** A near cache that may still use the values it has. */
+/** A near cache that may still serve its cached values. */
 export type Listener = {
   readonly name: string;
-  /** Until when it may use them, unless that is extended. */
+  /** When those values expire, unless renewed. */
   readonly lapsesAt: Instant;
   /** Calls back when it has applied everything logged so far. Absent means it is disconnected. */
   readonly whenReached?: Subscription["whenReached"];

@@ -1,6 +1,6 @@
 // The target's side of links (PROTOCOL §20). A worker's heartbeat registers its link in the control
-// state, and tells every node when the link was last caught up. That time stays in memory. It is
-// relative to a reading of the node's own clock, so a delayed heartbeat proves nothing newer.
+// state, and reports to every node when the link was last caught up. That time stays in memory. It
+// is relative to a reading of the node's own clock, so a delayed heartbeat proves nothing newer.
 
 import { double, list, message, pair, struct, text, type ValueOf } from "../../base/shape.js";
 import { after, earlier, type Instant } from "../../base/time.js";
@@ -21,7 +21,7 @@ import type { DataNode } from "../data-node.js";
 
 type Sender = {
   readonly by: string | undefined;
-  /** The namespaces that it may write; undefined means all. */
+  /** The namespaces that the sender may write; undefined means all. */
   readonly writable: NamespaceView | undefined;
   readonly deadline: Instant;
 };
@@ -53,7 +53,7 @@ const notice = struct({
 const noticeMessage = message(notice);
 const readingMessage = message(clockReading);
 
-/** Workers send a heartbeat every second. After this long, one counts as absent. */
+/** Workers send a heartbeat every second. After this long, one is considered disconnected. */
 const silenceMsMax = 5000;
 /** How long a heartbeat waits for the other nodes. */
 const noticeMs = 500;
@@ -177,7 +177,7 @@ export class IncomingLinks {
       return new CacheError("CONFLICT", `another cluster is linked to the target as ${name}`);
     }
     const replaced = others.filter((one) => hasSameName(one) || one.clusterId === replaces);
-    // Without a name, a rebuilt region cannot be told from a new one.
+    // Without a name, a rebuilt region cannot be distinguished from a new one.
     const mayReplace = others.some(
       (one) => (one.name === "" || name === "") && this.#silenceMs(one) >= silenceMsMax,
     );

@@ -54,7 +54,7 @@ type Link = {
   last: LastReport;
 };
 
-/** Workers report five times a second. After this long, one counts as absent. */
+/** Workers report five times a second. After this long, one is considered disconnected. */
 const silenceMsMax = 2000;
 /** A replacement worker redelivers about this much of its predecessor's most recent work. */
 const storeMs = 150;
@@ -98,7 +98,7 @@ export class LinkProgress {
     this.#onReport();
   }
 
-  /** A worker's stream has ended. */
+  /** Removes a worker whose stream has ended. */
   leave(reader: LinkReader): void {
     this.#store();
     this.#links.get(reader.name)?.workers.delete(reader);
@@ -196,7 +196,10 @@ export class LinkProgress {
   }
 }
 
-/** Whether a position has passed an entry. Its own record must not make the next one due. */
+/**
+ * Whether a position has advanced past a log entry. The record that stores a position does not
+ * count, or each write would trigger another.
+ */
 function isNew(position: StoredPosition, { positions, newest }: LinkLogView): boolean {
   const stored = positions?.find(({ link }) => link === position.link);
   if (stored === undefined || stored.sequence < Math.min(newest, position.sequence)) return true;

@@ -36,7 +36,7 @@ export type LinkUpdate = {
 const bytesPerReadMax = 64 * 1024;
 const eventOverheadBytes = 32;
 
-/** Whether a position refers to this shard's present history. Epoch 0 refers to none. */
+/** Whether a position refers to this shard's current history. Epoch 0 refers to none. */
 export function isInHistory(driver: ShardDriver, { epoch, sequence }: LinkPosition): boolean {
   if (epoch === 0) return false;
   // A shard that is split off may get an id that a merge freed, but has its parent's history.
@@ -94,8 +94,8 @@ function lowest(stored: StoredPosition | undefined): number {
 }
 
 /**
- * For a reader without a valid position: the least stored position which proves that another worker
- * has already made up for what the shard lost; 0 means it lost nothing of the namespace.
+ * For a reader without a valid position: the lowest stored position proving that another worker has
+ * already handled the shard's data loss; 0 if the namespace lost nothing.
  */
 function lostThrough(
   { replica, record }: ShardDriver,

@@ -16,7 +16,7 @@ const holdMsMax = 7 * 24 * 60 * 60_000;
 
 export class Balancer {
   readonly #settledMs: number;
-  /** The direction that the last check has advised. */
+  /** The direction that the previous check recommended. */
   #advised: string | undefined;
   /** For each direction, the end and duration of its cooldown. */
   readonly #holds = new Map<string, { readonly until: Instant; readonly ms: number }>();
@@ -25,7 +25,10 @@ export class Balancer {
     this.#settledMs = settledMs;
   }
 
-  /** The step to take now, with the figures of the whole move. Two checks in a row must agree. */
+  /**
+   * Returns the next increment, with the estimates of the full move. Two consecutive checks must
+   * agree.
+   */
   check(candidates: readonly MemoryCandidate[], now: Instant): MemoryAdvice | undefined {
     for (const [direction, { until }] of this.#holds) {
       if (now > until + holdMsMax) this.#holds.delete(direction);

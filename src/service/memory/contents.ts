@@ -25,7 +25,7 @@ export type ContentsRequest = {
   readonly prefix: Uint8Array;
 };
 
-/** The items of one group, while they are added up. */
+/** Accumulates the totals of one group of items. */
 class Tally {
   readonly #sums = { items: 0, bytes: 0, unreadBytes: 0, unobservedBytes: 0, lastingBytes: 0 };
 

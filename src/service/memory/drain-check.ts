@@ -88,7 +88,7 @@ function refusalOf(
       .map(({ memoryBytes }) => memoryBytes);
     // The control plane rejects a drain that leaves too few nodes.
     if (memory.length < site.copies) continue;
-    // No node holds a shard twice, so memory beyond one whole copy is of no use.
+    // A node holds at most one replica per shard, so memory beyond the total size is unusable.
     const usable = memory.reduce((sum, bytes) => sum + Math.min(bytes, withReserve(total, 1)), 0);
     const largest = withReserve(Math.max(0, ...sizes), 1);
     const hosts = memory.filter((bytes) => bytes >= largest).length;

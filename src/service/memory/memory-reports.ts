@@ -50,7 +50,7 @@ export type MemoryResponse = MemoryReport & { readonly asOf: StateAge };
 
 type Surveys = { readonly byNode: ReadonlyMap<NodeId, Survey>; readonly silent: readonly NodeId[] };
 
-/** A namespace with the sums of all nodes. `curve` may be based on too few reads. */
+/** A namespace's totals across all nodes. `curve` may be based on too few reads. */
 type Measured = {
   readonly record: NamespaceRecord;
   readonly items: number;

@@ -1,22 +1,20 @@
 // Infers key or tag patterns such as `user:*:cart`. Names are split into tokens; frequent tokens
 // are kept, and the others are treated as identifiers.
 
-/** The characters between words. */
+/** The characters between tokens. */
 const separators = /([:/|._\-#=?&@,;{} ]+)/;
-/** Any further words are treated as a single word. */
+/** Any further tokens are treated as one. */
 const wordsMax = 12;
 /** The vocabulary size limit, which keeps the number of patterns small. */
 const vocabularyMax = 48;
 
-/**
- * The memory share that a word needs to be kept: as a first word, as a later word, and with digits.
- */
+/** The minimum memory share of a literal token: first in a name, later, or containing digits. */
 const partsMin = { first: 0.002, later: 0.02, numbered: 0.1 };
 
-/** The total size of all names that contain a word, and the size of the largest. */
+/** The total size of all names that contain a token, and the size of the largest. */
 type Usage = { bytes: number; largest: number; isFirst: boolean };
 
-/** Count all names first, then ask for their patterns. Names are latin1 strings. */
+/** Count all names first, then query their patterns. Names are latin1 strings. */
 export class NamePatterns {
   readonly #usages = new Map<string, Usage>();
   #bytes = 0;
@@ -40,7 +38,7 @@ export class NamePatterns {
     }
   }
 
-  /** The name with one `*` for each run of words that are not frequent. */
+  /** The name with one `*` for each run of infrequent tokens. */
   patternOf(name: string): string {
     this.#vocabulary ??= this.#frequentWords();
     const vocabulary = this.#vocabulary;
@@ -66,7 +64,7 @@ export class NamePatterns {
     const frequent: (readonly [word: string, bytes: number])[] = [];
     for (const [word, { bytes, largest, isFirst }] of this.#usages) {
       const part = /\d/.test(word) ? partsMin.numbered : partsMin[isFirst ? "first" : "later"];
-      // One large item does not make its words frequent.
+      // One large item does not make its tokens frequent.
       if (bytes - largest >= part * this.#bytes) frequent.push([word, bytes]);
     }
     frequent.sort((a, b) => b[1] - a[1]);
@@ -74,7 +72,7 @@ export class NamePatterns {
   }
 }
 
-/** Splits a name into words and separators. */
+/** Splits a name into tokens and separators. */
 function partsOf(name: string): string[] {
   const parts = name.split(separators, 2 * wordsMax + 1);
   if (parts.length > 2 * wordsMax) parts[2 * wordsMax] = "*";

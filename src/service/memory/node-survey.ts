@@ -55,7 +55,7 @@ export const surveyResponse = message(survey);
 
 type Totals = { items: number; bytes: number };
 
-/** Milliseconds between steps of the curves. */
+/** The update interval of the miss ratio curves. */
 const passMs = 1000;
 const itemsPerPart = 128;
 /** The size limit of a sample, however long its keys and tags are. */

@@ -16,7 +16,7 @@ const reuseMsMax = 120_000;
 /** The fraction of time available to distinct requests, and the burst allowance in milliseconds. */
 const timeShare = 0.003;
 const burstMs = 5000;
-/** Results that are kept or in flight, and callers that wait for one. */
+/** The maximum number of cached or running jobs, and of waiters per job. */
 const jobsMax = 8;
 const waitersMax = 64;
 
@@ -64,7 +64,7 @@ export class PacedWork<Result> {
     }
   }
 
-  /** Forgets the results that are too old. */
+  /** Drops expired results and replenishes the time budget. */
   expire(): void {
     const now = this.#clock.now();
     this.#creditMs = Math.min(burstMs, this.#creditMs + (now - this.#creditAt) * timeShare);

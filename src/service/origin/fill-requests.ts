@@ -23,7 +23,7 @@ export function leaseRequest({ namespace, key }: ItemName, ms: number): LoadRequ
   };
 }
 
-/** Options of a write that also apply to the item that is kept. */
+/** Options of a write that also apply to the cached item. */
 type FillFields = Partial<Pick<SetRequest, "ttl" | "ttlJitterPct" | "graceMs" | "writeConcern">> & {
   readonly tags?: readonly string[];
 };

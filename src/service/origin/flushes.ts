@@ -25,9 +25,8 @@ export type FlushesParts = {
   readonly workers: Pick<OriginWorkers, "submit">;
   readonly clock: Clock;
   readonly copies: () => Iterable<Replica>;
-  /** The current ones; the same object as long as nothing changes. */
   readonly areReplicasIdle: () => boolean;
-  readonly namespaces: () => Namespaces;
+  readonly namespaces: () => Namespaces; // The same object until a namespace changes.
   /** Calls the listener regularly. */
   readonly onTick: (listener: (now: Instant) => void) => void;
   /**
@@ -41,7 +40,7 @@ type Lane = {
   waiting: ReadyFlush[];
   isBusy: boolean;
   nextAt: Instant;
-  /** Why the last transaction failed; undefined means that it did not. */
+  /** The last transaction's error; undefined if it succeeded. */
   problem: string | undefined;
 };
 

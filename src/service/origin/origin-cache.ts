@@ -19,7 +19,7 @@ export class OriginCache implements ClientCache {
   readonly #reads: ReadThrough;
   readonly #writes: WriteThrough;
   readonly #behind: WriteBehind;
-  /** The namespaces with an origin, for one state of all namespaces. */
+  /** The namespace snapshot from which `#origins` was computed. */
   #seen: Namespaces | undefined;
   #origins: ReadonlyMap<string, NamespaceConfig> = new Map();
 

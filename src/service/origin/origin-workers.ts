@@ -56,7 +56,7 @@ export type WorkerView = {
   readonly relaysFor?: Readonly<Record<string, number>>;
 };
 
-/** A task as a worker gets it. */
+/** A task as sent to a worker. */
 export type AssignedTask = {
   readonly id: number;
   readonly namespace: string;
@@ -125,7 +125,7 @@ export class OriginWorkers<View extends WorkerView = WorkerView> {
     return [...this.#workers].flatMap(({ view }) => (view === undefined ? [] : [view]));
   }
 
-  /** Accepts a worker. `send` sends it a task. */
+  /** Registers a worker. `send` delivers a task to it. */
   join(send: (task: AssignedTask) => void): WorkerLink<View> {
     const worker: Worker<View> = { view: undefined, send, tasks: new Map() };
     this.#workers.add(worker);
@@ -172,7 +172,7 @@ export class OriginWorkers<View extends WorkerView = WorkerView> {
     else done(new CacheError("OVERLOADED", tooMany));
   }
 
-  /** Gives a task to a worker. Calls `done` once, by the deadline at the latest. */
+  /** Assigns a task to a worker. Calls `done` once, by the deadline at the latest. */
   submit(
     task: OriginTask,
     { namespace, deadline }: { readonly namespace: string; readonly deadline: Instant },

@@ -8,9 +8,9 @@ import type { ShardMap } from "../../model/shard-map.js";
 import { walkEnd } from "../../model/shard-store.js";
 import type { CacheService } from "../cache-service.js";
 
-/** Scans of shards that run at the same time. */
+/** The maximum number of concurrent shard scans. */
 const scanConcurrency = 16;
-/** Items to examine for each key that is wanted: some have expired. */
+/** Items to examine per requested key, since some may have expired. */
 const visitsPerKey = 2;
 
 export type SampleParts = {

@@ -28,7 +28,7 @@ const responseMs = 100;
 export class WriteBehind {
   readonly #parts: OriginParts;
   readonly #reads: Pick<ReadThrough, "read">;
-  /** Writes that try again with the next tick. */
+  /** Writes to retry on the next tick. */
   #waiting: Write[] = [];
 
   constructor(parts: OriginParts, reads: Pick<ReadThrough, "read">) {

@@ -5,7 +5,7 @@ import type { NodeId } from "../../model/ids.js";
 import type { TrafficResponse, TrafficRow, TrafficSlot } from "./traffic-history.js";
 
 /**
- * The traffic of a namespace, or of several, in a slot. Latencies in milliseconds; null means no
+ * The traffic of one or more namespaces in a time slot. Latencies in milliseconds; null means no
  * requests.
  */
 export type TrafficPoint = {
@@ -26,7 +26,7 @@ type ByNamespace = Map<string, Sum>;
 export class ClusterTraffic {
   /** Totals of completed intervals, and the revision in which each last changed. */
   readonly #over = new Map<number, { revision: number; readonly sums: ByNamespace }>();
-  /** Each node's present slot. */
+  /** Each node's current, incomplete slot. */
   readonly #present = new Map<NodeId, TrafficSlot>();
   #revision = 0;
 
@@ -56,7 +56,7 @@ export class ClusterTraffic {
     }
   }
 
-  /** Forgets slots before this one. */
+  /** Drops slots older than `before`. */
   forget(before: number): void {
     for (const at of this.#over.keys()) if (at < before) this.#over.delete(at);
   }

@@ -4,7 +4,7 @@ import { Latencies } from "../../base/latencies.js";
 import type { ErrorCode } from "../../model/cache-error.js";
 import { limits } from "../../model/limits.js";
 
-/** These only send the client to another node, where its request succeeds or fails. */
+/** These errors only redirect the client, so they do not count as failures. */
 const redirections: ReadonlySet<ErrorCode> = new Set([
   "WRONG_OWNER",
   "STALE_EPOCH",
@@ -15,7 +15,7 @@ const redirections: ReadonlySet<ErrorCode> = new Set([
 export class MeteredRequests {
   readonly door: string;
   readonly operation: string;
-  /** Empty means namespaces that do not exist, or too many to count each. */
+  /** Empty for unknown namespaces and those beyond the cardinality limit. */
   readonly namespace: string;
   readonly latencies = new Latencies();
   /** The number of failed requests. */
@@ -45,12 +45,12 @@ export class RequestMeter {
   readonly #isKnown: (namespace: string) => boolean;
   #size = 0;
 
-  /** @param isKnown whether there is such a namespace; callers may name anything */
+  /** @param isKnown whether a namespace exists; clients can send arbitrary names */
   constructor(isKnown: (namespace: string) => boolean) {
     this.#isKnown = isKnown;
   }
 
-  /** The requests that come through one listener, such as `session`. */
+  /** Returns the meter of one listener, such as `session`. */
   door(name: string): ListenerMeter {
     let protocol = this.#listeners.get(name);
     if (protocol === undefined) {
@@ -66,7 +66,7 @@ export class RequestMeter {
     for (const protocol of this.#listeners.values()) yield* protocol.rows();
   }
 
-  /** Forgets the requests of namespaces that are gone. */
+  /** Drops the rows of deleted namespaces. */
   tidy(): void {
     this.#size = 0;
     for (const protocol of this.#listeners.values()) this.#size += protocol.tidy(this.#isKnown);

@@ -27,7 +27,7 @@ const row = struct({
   /** Local hits, including negative entries, and misses. */
   hits: counter(),
   misses: counter(),
-  /** At the end of the slot, in the shards that this node leads. */
+  /** The totals of this node's primaries at the end of the slot. */
   items: counter(),
   bytes: counter(),
   /** The code of one of the failures; empty means none, or not known. */
@@ -38,7 +38,7 @@ export type TrafficRow = ValueOf<typeof row>;
 const slot = struct({ at: counter(), rows: list(row) });
 export type TrafficSlot = ValueOf<typeof slot>;
 
-/** Asks for all slots from this one on. */
+/** Requests all slots starting at `from`. */
 export const trafficRequest = message(struct({ from: counter() }));
 /** `present` is the current, incomplete interval. Intervals without changes are omitted. */
 const responseShape = struct({ present: counter(), slots: list(slot) });
@@ -56,7 +56,7 @@ const calls = [
 type Totals = {
   readonly latencies: Float64Array;
   failures: number;
-  /** How many failures each kind of request has had. */
+  /** Failure counts by request kind. */
   readonly failed: Map<MeteredRequests, number>;
   readonly counts: NamespaceCounts;
 };
