@@ -30,7 +30,7 @@ type Method = {
   readonly unpack: (packed: Uint8Array, bounds: { maxOutputLength: number }) => Uint8Array;
 };
 
-/** Newer versions of Node.js have these. */
+/** Available from Node.js 22.15. */
 type Zstd = { zstdCompressSync?: Method["pack"]; zstdDecompressSync?: Method["unpack"] };
 
 /** The byte F5 never occurs in UTF-8. */

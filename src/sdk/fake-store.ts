@@ -156,7 +156,7 @@ export class FakeStore {
     return { status: Status.MISS, loadStamp: this.#sequence, fence, ...lease };
   }
 
-  /** Gives the caller the lease to load a key, unless another caller holds it. */
+  /** Grants the key's load lease, unless another caller holds it. */
   #lease(request: cache.v1.GetRequest): { lease: cache.v1.Lease.$Properties } | undefined {
     const { namespace, leaseMs } = request;
     const present = this.#leases.get(nameOf(request));
@@ -340,7 +340,7 @@ function holds(condition: Maybe<cache.v1.Condition>, present: Item | undefined):
   if (!condition) return true;
   if (condition.ifAbsent) return present === undefined;
   if (condition.ifPresent) return present !== undefined;
-  // Version 0 stands for an absent item.
+  // An absent item matches no version, not even 0.
   if (typeof condition.ifVersion === "number") return present?.version === condition.ifVersion;
   return (present?.sourceVersion ?? 0) <= (condition.sourceVersion ?? 0);
 }

@@ -31,7 +31,7 @@ export type InvalidatorParts = GuardParts & {
   readonly settings: { readonly timeoutMs: number; readonly attemptsMax: number };
 };
 
-/** Milliseconds for one node, which may have to wait for a failover. */
+/** The timeout per node, which may have to wait for a failover. */
 const tryTimeoutMs = 2000;
 const lastAttemptMs = 100;
 /** The timeout for `wait: "all"`: the values of an unresponsive near cache expire by then. */

@@ -112,7 +112,7 @@ function borrowedForm<Value>(codec: Codec<Value>, value: Value): Uint8Array {
 }
 
 /**
- * Milliseconds. −1 means no expiry, 0 means the namespace's default.
+ * The TTL in milliseconds. −1 means no expiry, 0 means the namespace's default.
  * @throws {CacheError} INVALID_ARGUMENT when it is not a TTL
  */
 export function ttlOf(ttl: Ttl | undefined): number {

@@ -60,7 +60,9 @@ export type QueryBoard = {
   readonly hasReplicas: boolean;
   /** Identifies the worker's {@link Watermark}. Older workers publish none. */
   readonly epoch?: string;
-  /** Whether the worker follows a standby, so that its heartbeat says nothing about the primary. */
+  /**
+   * Whether the worker follows a standby, so that its heartbeat proves nothing about the primary.
+   */
   readonly followsStandby?: boolean;
   /** Keyed by {@link tableName}. A string is the reason why that table cannot be tracked. */
   readonly tables: Readonly<Record<string, TrackedTable | string>>;

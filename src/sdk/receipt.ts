@@ -119,7 +119,7 @@ export type IncomingLinkView = {
   readonly address: string;
   /** Whether a heartbeat has arrived recently. */
   readonly isConnected: boolean;
-  /** The time since it was last caught up in all namespaces, or since the node expects it to be. */
+  /** The time since the link was last caught up in all namespaces, or since tracking began. */
   readonly lagMs: number;
   /**
    * For each linked namespace, all invalidations older than this are applied. Absent if unknown.

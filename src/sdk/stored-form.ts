@@ -8,7 +8,7 @@ import { encoded } from "./item-fields.js";
 export class StoredForm<Value> {
   readonly given: Value;
   readonly #codec: Codec<Value>;
-  /** Undefined if the codec cannot encode the value, in which case a problem is recorded. */
+  /** Undefined if the codec cannot encode the value, in which case `#problem` has the error. */
   readonly #bytes: Uint8Array | undefined;
   readonly #problem: unknown;
 

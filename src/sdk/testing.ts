@@ -204,7 +204,7 @@ export class FakeCache implements Cache {
     attempt.owner.answered(attempt, read);
   }
 
-  /** After a write or a change of time, waiting callers try again. */
+  /** Retries the waiting callers after a write or a clock advance. */
   #wake(): void {
     const waiting = this.#waiting;
     this.#waiting = [];

@@ -4,7 +4,7 @@
 /** The set of all option names of a type. */
 export type Names<Options> = { readonly [Name in keyof Required<Options>]: true };
 
-/** A number below this may well have been meant as seconds. */
+/** A number below this was probably meant as seconds. */
 const secondMs = 1000;
 /** The maximum number of distinct warnings. Each is emitted once. */
 const warningsMax = 100;

@@ -56,7 +56,7 @@ const tokenFile = z.string().transform((path, context) => {
   };
 });
 
-/** The problem omits the path, which may be a token by mistake. */
+/** The error omits the path, in case a token was given there by mistake. */
 function readToken(path: string): string | { readonly problem: string } {
   try {
     const problem = "does not contain a Holdfast token: expected 59 characters starting with hf_";

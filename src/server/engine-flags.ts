@@ -8,7 +8,7 @@ const flags = [
   // for failovers and moves would then be compiled in the middle of one.
   "--no-lazy",
   "--no-flush-bytecode",
-  // Young generation: collect rarely, and without waiting for other threads to get a processor.
+  // Young generation: collect rarely, and without waiting for other threads to be scheduled.
   "--semi-space-growth-factor=16",
   "--no-parallel-scavenge",
   // Fast-path requests create little garbage, but they leave buffers that only a collection frees.
@@ -17,7 +17,7 @@ const flags = [
   // After one burst on a cold node, V8 would allocate all later requests in the old generation.
   "--no-allocation-site-pretenuring",
   // Old generation: collect when garbage equals live data, and mark in small steps between
-  // requests. Concurrent marking would occupy every processor of a small machine for 50 ms.
+  // requests. Concurrent marking would occupy every core of a small machine for 50 ms.
   "--heap-growing-percent=100",
   "--no-concurrent-marking",
   // Inline more, since a write passes through many small functions. Never change these later: V8

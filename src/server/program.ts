@@ -33,7 +33,7 @@ const awaitedMs = 1000;
 /** Milliseconds for the last message to the launcher. */
 const noticeMsMax = 200;
 
-/** grpc-js prints headers that it cannot read. They may hold a token with a typing error. */
+/** grpc-js prints headers that it cannot read. They may hold a mistyped token. */
 function keepHeadersSecret(): void {
   const print = (line: string): void => {
     if (!line.includes("metadata entry")) process.stderr.write(`${line}\n`);
@@ -111,7 +111,7 @@ async function run(args: readonly string[]): Promise<void> {
   reportAwaitedNodes(running, print);
 }
 
-/** Tells the user which nodes a new cluster waits for. */
+/** Prints which nodes a new cluster waits for. */
 function reportAwaitedNodes({ node }: RunningNode, print: (line: string) => void): void {
   let printed = "";
   const timer = setInterval(() => {

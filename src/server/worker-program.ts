@@ -1,5 +1,5 @@
-// What the worker programs share: flags, the configuration file, logging, the health and metrics
-// endpoint, shutdown and exit codes.
+// Common code of the worker programs: flags, the configuration file, logging, the health and
+// metrics endpoint, shutdown and exit codes.
 
 import { HttpServer } from "../api/http/server.js";
 import { onEndSignal } from "../platform/end-signals.js";
@@ -18,7 +18,7 @@ import {
 import { readWorkerFile, type WorkerFile } from "./config/worker-file.js";
 
 type Program = {
-  /** What follows `holdfast` in the usage line. */
+  /** The text after `holdfast` in the usage line. */
   readonly usage: string;
   readonly summary: string;
   readonly flags: FlagSpecs;

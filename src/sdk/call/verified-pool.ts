@@ -20,7 +20,7 @@ export type VerifiedPoolParts = {
   /** This pool takes ownership of it. */
   readonly pool: ChannelPool;
   readonly endpoints: readonly string[];
-  /** Whether to connect to no other address. */
+  /** Whether to connect only to the configured endpoints. */
   readonly endpointsOnly: boolean;
   readonly health: NodeHealth;
   /** The monotonic clock, in milliseconds. */
@@ -48,7 +48,7 @@ const directMs = 250;
 const holdMs = 500;
 /** Milliseconds between checks of the addresses that could not be used. */
 const recheckMs = 5000;
-/** How long to remember that an address belongs to another cluster. */
+/** How long to cache that an address belongs to another cluster. */
 const foreignMs = 1000;
 
 const statusPath = adminServiceDefinition.raftStatus.path;
@@ -322,7 +322,8 @@ export class VerifiedPool {
       return;
     }
     this.#exclude(address);
-    // The other advertised addresses probably fail too. Calls must not find that out one by one.
+    // The other advertised addresses probably fail too. Check them now, before calls time out on
+    // each.
     if (this.#isSingleChannel || health.excluded.size > 1) return;
     for (const other of this.#untried()) this.#search(other);
   }
@@ -400,7 +401,7 @@ export class VerifiedPool {
 
   /**
    * A node's error, such as UNAUTHENTICATED, may be another cluster's. It applies to the waiting
-   * calls only at an endpoint, or at a proven address while no endpoint accepts this client.
+   * calls only at an endpoint, or at a verified address while no endpoint accepts this client.
    */
   async #identifyError(address: string, failure: CloseStatus): Promise<CloseStatus> {
     if (failure.error === undefined || this.#isEndpoint(address)) return failure;

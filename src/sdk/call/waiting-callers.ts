@@ -14,7 +14,7 @@ export class WaitingCallers {
     return this.#parked;
   }
 
-  /** Whether some may not be accepted yet. */
+  /** Whether any operation may not have been accepted yet. */
   get hasUnaccepted(): boolean {
     return this.#unaccepted.length > 0;
   }

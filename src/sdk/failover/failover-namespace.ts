@@ -312,7 +312,7 @@ class FailoverNamespace<Value> extends WatchedNamespace<Value> {
     return this.#run("invalidateAll", options, { keys: [], send, write });
   }
 
-  /** A scan ends in the cluster in which it began. */
+  /** A scan stays in the cluster in which it began. */
   override keys(options?: KeysOptions): AsyncGenerator<Key, void, undefined> {
     return this.#clients.of(this.#failover.clusterFor(this.name)).keys(options);
   }

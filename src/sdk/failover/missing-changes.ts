@@ -2,7 +2,7 @@
 // may lack. Entries are removed when a link has delivered them or the client has replayed them. No
 // I/O.
 
-/** What a call has replaced or invalidated. Keys are latin1 strings. */
+/** The targets that a call has replaced or invalidated. Keys are latin1 strings. */
 export type Change = {
   readonly namespace: string;
   /**
@@ -72,7 +72,7 @@ export class MissingChanges {
     while (this.#bytes > this.#bytesMax) this.#dropOldest();
   }
 
-  /** The link from `source` has delivered the namespace's changes from before a time. */
+  /** Records that the link from `source` has delivered a namespace's changes up to a time. */
   confirm(source: number, namespace: string, before: number): void {
     let isAny = false;
     for (const group of this.#groups.get(namespace) ?? []) {

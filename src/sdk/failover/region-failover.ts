@@ -169,7 +169,9 @@ export class RegionFailover {
     this.#record(0, { namespace, kind: "whole", names: [], soft: false }, true);
   }
 
-  /** The cluster whose settings apply. A client that starts in an outage lacks those of its own. */
+  /**
+   * The cluster whose settings apply. A client that starts in an outage lacks its own cluster's.
+   */
   #authority(): LinkedCluster {
     return this.cluster(this.cluster(0).map.clusterId === "" ? this.active : 0);
   }

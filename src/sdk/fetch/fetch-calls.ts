@@ -159,7 +159,7 @@ export class FetchCalls {
     }
   }
 
-  /** Moves on from a failed endpoint, once, however many concurrent calls have seen it fail. */
+  /** Advances past a failed endpoint only once, even if many concurrent calls fail on it. */
   #avoid(index: number): void {
     if (this.#preferred === index) this.#preferred = (index + 1) % this.#targets.length;
   }

@@ -48,7 +48,7 @@ export function encoded<Value>(codec: Codec<Value>, value: Value): Uint8Array {
 
 /**
  * Decodes a copy, so that the value shares no memory with a response or another caller.
- * @throws {CacheError} INVALID_ARGUMENT if the codec cannot decode them
+ * @throws {CacheError} INVALID_ARGUMENT if the codec cannot decode the bytes
  */
 export function decoded<Value>(codec: Codec<Value>, stored: Uint8Array): Value {
   try {

@@ -18,7 +18,7 @@ export function wellFormed(name: string, text: string): string {
   return text;
 }
 
-/** Checks a number that may be absent. */
+/** Validates an optional non-negative integer. */
 export function numberOf(
   name: string,
   given: number | undefined,
@@ -36,7 +36,9 @@ export function keyOf(key: Key): Key {
   throw invalid(`a key must be a non-empty string or Uint8Array, not ${JSON.stringify(key)}`);
 }
 
-/** Milliseconds. @throws {CacheError} INVALID_ARGUMENT when it is not a valid duration */
+/**
+ * Converts to milliseconds. @throws {CacheError} INVALID_ARGUMENT when it is not a valid duration
+ */
 export function msOf(name: string, given: number | string, min = 0): number {
   const ms = typeof given === "string" ? parseDuration(given) : given;
   if (ms !== undefined && ms > durationMsMax) return durationMsMax;

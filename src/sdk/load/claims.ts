@@ -24,7 +24,7 @@ const callerErrors: ReadonlySet<string> = new Set([
   "UNKNOWN_NAMESPACE",
 ]);
 
-/** Another caller loads the value, or may do so. */
+/** The claim when another caller may be loading the value. */
 const loading: Claim<never> = {
   status: "LOADING",
   value: undefined,
@@ -139,8 +139,8 @@ export class Claims<Value> {
   }
 
   /**
-   * Asks the primary for the lease to refresh a value that a replica has served stale. Returns
-   * undefined if such a request is already in flight, or the primary is unavailable. Never rejects.
+   * Requests the lease to refresh a value that a replica has served stale. Returns undefined if
+   * such a request is already in flight, or the primary is unavailable. Never rejects.
    */
   async toRefresh(request: LoadQuery<Value>): Promise<Claim<Value> | undefined> {
     const name = distinctName(request.key);

@@ -10,7 +10,9 @@ const failuresMax = 5;
 const longMs = 1000;
 /** Milliseconds between probes of an unavailable cache. */
 const probeMs = 1000;
-/** Limits on concurrent loads without leases, and on those that queue; more do not queue. */
+/**
+ * Limits on concurrent loads without leases, and on those that queue; further loads run at once.
+ */
 const loadsMax = 32;
 const waitingMax = 10_000;
 /** If no load ends for this many milliseconds, another one may start. */

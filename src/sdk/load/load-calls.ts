@@ -206,7 +206,7 @@ export class LoadCalls<Value> {
     return { status: "MISS", value: undefined, token: undefined, loadStamp: 0, denial };
   }
 
-  /** A fresh value gets no lease, so it is removed first. The new value is newer. */
+  /** Removes an undecodable value, since a fresh value gets no lease, and returns a miss. */
   async #replace(key: Key, claim: Claim<Value>, options: CallOptions): Promise<Claim<Value>> {
     return { ...claim, status: "MISS", loadStamp: await this.#remove(key, options) };
   }

@@ -26,7 +26,7 @@ export type Claim<Value> = {
   /** The lease, if this caller should load the value. */
   readonly token: Uint8Array | undefined;
   readonly loadStamp: number;
-  /** With a lease: milliseconds that the load may take; the node may allow less than asked. */
+  /** With a lease: milliseconds that the load may take; the node may allow less than requested. */
   readonly leaseMs?: number | undefined;
   /** With LOADING: no caller is loading the value, because the origin's load limit is reached. */
   readonly originBusy?: boolean;
@@ -53,7 +53,7 @@ const statuses: Readonly<Record<number, Claim<unknown>["status"]>> = {
 export function nearbyClaim<Value>(reply: ReplyFrame, value: Value | undefined): Claim<Value> {
   const status = statuses[reply.status] ?? "MISS";
   if (status !== "STALE") return { ...hit, status, value };
-  // With another TTL, it is from a partitioned region, which cannot refresh it.
+  // A nonzero TTL indicates a partitioned region, which cannot refresh the value.
   return reply.ttlMs === 0 ? { ...hit, status, value, needsLease: true } : { ...hit, value };
 }
 

@@ -6,7 +6,7 @@ import type { Slot } from "../../model/ids.js";
 import type { Key } from "../item-fields.js";
 import type { LoadSettings } from "./load-options.js";
 
-/** The settings that decide how long a caller waits, and for what. */
+/** The settings that callers must have in common to share a request. */
 export type Timeouts = Pick<LoadSettings<never>, "softMs" | "hardMs" | "strict">;
 
 /** A hash table entry: the value that a key's callers share, and the next entry of its bucket. */

@@ -28,13 +28,11 @@ export type Locality = { readonly region: string; readonly zone: string };
 
 /** After a fenced takeover, the shard counts as unsettled for this long, or until it responds. */
 const failoverGraceMs = 2500;
-/**
- * How many failed nodes an operation remembers. After two other nodes, the primary is tried again.
- */
+/** How many failed nodes an operation avoids. After two other nodes, the primary is tried again. */
 const failedNodesMax = 2;
 /**
  * When only a different cluster has responded for this long, the client switches to it. The old
- * cluster was created again at the same addresses, or recovered from one voter's data.
+ * cluster was recreated at the same addresses, or recovered from one voter's data.
  */
 const foreignClusterMs = 2000;
 const noEpoch = epoch(0);
@@ -67,7 +65,7 @@ export class Router {
     this.#addresses = endpoints;
   }
 
-  /** Where this client runs; empty means unknown. */
+  /** This client's region; empty if unknown. */
   get region(): string {
     return this.#locality.region;
   }

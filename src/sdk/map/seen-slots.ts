@@ -46,7 +46,7 @@ export class SeenSlots implements Seen {
     for (const { slots, sequence } of parts) this.token.note(slots, sequence as Sequence);
   }
 
-  /** Forgets the slot's shard after the writes that the session saw were lost. */
+  /** Clears the position of the slot's shard after the writes that the session saw were lost. */
   forget(slot: Slot): void {
     this.token.forget(this.#shardOf(slot).slots);
   }

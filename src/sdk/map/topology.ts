@@ -25,7 +25,7 @@ export type TopologyParts = {
   readonly sleep: (ms: number) => Promise<void>;
 };
 
-/** Milliseconds after which a second node is asked as well. */
+/** The delay before the request is hedged to another node. */
 const hedgeMs = 300;
 /** The timeout of one topology request in milliseconds. */
 const requestTimeoutMs = 2000;

@@ -156,7 +156,7 @@ export class WatchedNamespace<Value> extends NamespaceClient<Value> {
   }
 }
 
-/** How many entries there are, if that can be determined without reading them. */
+/** The number of entries, if it is known without iterating. */
 function sizeOf(entries: unknown): number | undefined {
   if (Array.isArray(entries)) return entries.length;
   return entries instanceof Map ? entries.size : undefined;

@@ -57,7 +57,7 @@ export async function makeAuthority(days: number): Promise<KeyPair> {
 
 /**
  * Issues a certificate with a new key. It expires no later than its authority.
- * @throws {Error} when the authority has expired, or its certificate and key do not belong together
+ * @throws {Error} when the authority has expired, or its certificate and key do not match
  */
 export async function issue(authority: KeyPair, subject: Subject, days: number): Promise<KeyPair> {
   const issuer = new X509Certificate(authority.cert);

@@ -1,10 +1,10 @@
-// Addresses in configurations, "host:port": where a node listens, and where others reach it.
+// Validates the "host:port" listen addresses of a configuration, and derives advertised ones.
 
 import { type NetworkInterfaceInfo, networkInterfaces } from "node:os";
 import { redacted } from "../../base/redaction.js";
 import { UsageError } from "./flags.js";
 
-/** These mean every address of a machine. A node can listen on them, but they cannot be dialed. */
+/** Wildcard hosts. A node can listen on them, but they cannot be dialed. */
 const wildcards: ReadonlySet<string> = new Set(["0.0.0.0", "[::]", "[::0]", "[0:0:0:0:0:0:0:0]"]);
 
 /** @throws {UsageError} when the text is not "host:port" */
@@ -44,7 +44,7 @@ export function advertisedBy(listen: string, { own, others }: ConfiguredAddresse
     (isLinkLocal(one) ? 2 : 0) + ((family === "IPv6") === prefersIpv6 ? 0 : 1);
   const outward = Object.values(networkInterfaces())
     .flatMap((addresses) => addresses ?? [])
-    // A link-local address of IPv6 means nothing without the interface.
+    // An IPv6 link-local address is unusable without its interface.
     .filter(({ internal, family, address: one }) => {
       return !internal && !(family === "IPv6" && isLinkLocal(one));
     })
@@ -58,9 +58,7 @@ function isLinkLocal(one: string): boolean {
   return one.startsWith("169.254.") || /^fe[89ab]/i.test(one);
 }
 
-/**
- * Where others reach another listener: at the node's advertised host, unless it has its own.
- */
+/** Another listener's advertised address: a wildcard is replaced by the node's advertised host. */
 export function advertisedListener(listen: string, advertise: string): string {
   if (!wildcards.has(hostOf(listen))) return listen;
   return `${hostOf(advertise)}${listen.slice(listen.lastIndexOf(":"))}`;

@@ -40,7 +40,7 @@ function textOf(path: string): string {
 }
 
 /**
- * The text as a syntax tree with line numbers, and as a value. Each parser rejects its own errors.
+ * Parses the text into a syntax tree, for line numbers, and a value. Both parsers must accept it.
  */
 function parsed(text: string, path: string): { body: ValueNode; value: unknown } {
   try {
@@ -50,7 +50,7 @@ function parsed(text: string, path: string): { body: ValueNode; value: unknown }
   }
 }
 
-/** The problem at the place where the parser stopped. */
+/** Describes a syntax error and its location. */
 function faultOf(text: string, error: unknown): string {
   const { line, offset } = error as { readonly line?: number; readonly offset?: number };
   if (/end of input/i.test(messageOf(error))) return "unexpected end of file";

@@ -1,5 +1,5 @@
-// The flags of every `holdfast` command, as tables that commander parses and prints. Every mistake
-// gives an error of one line.
+// The flags of every `holdfast` command, as tables that commander parses and prints. Usage errors
+// are reported in one line.
 
 import { Command, CommanderError, type Option } from "commander";
 import { redacted } from "../../base/redaction.js";

@@ -47,7 +47,7 @@ export type NodeConfig = {
   readonly founders: readonly InitialVoter[];
   /** Some nodes of the cluster to join, "host:port,…". */
   readonly join: string | undefined;
-  /** Whether the node discards its store once it was removed, and joins again as a new one. */
+  /** Whether a removed node discards its store and rejoins as a new node. */
   readonly rejoins: boolean;
   /** Addresses that override those of voters and registry. */
   readonly peers: ReadonlyMap<NodeId, string>;
@@ -65,7 +65,7 @@ export type NodeConfig = {
   readonly log: string | undefined;
   /** Lines of lower levels are not written. */
   readonly logLevel: LogLevel;
-  /** Split shards with more than this many times the mean load; undefined means never. */
+  /** Split shards with more than this many times the mean load; undefined disables this rule. */
   readonly splitAbove: number | undefined;
   /** Whether this node allows the cluster version to rise automatically. */
   readonly autoUpgrade: boolean;
@@ -77,7 +77,7 @@ export type NodeConfig = {
   readonly trustsOutages: boolean;
   /** Whether `/metrics` has rows for each namespace. */
   readonly namespaceMetrics: boolean;
-  /** How many nodes run on this machine, as it was given: a number, or `auto`. */
+  /** The number of nodes on this machine, unparsed: a number, or `auto`. */
   readonly processes: string;
   /** Whether it may serve other machines without TLS, which leaves access unrestricted. */
   readonly insecureListen: boolean;
@@ -104,7 +104,7 @@ export const nodeFlags: FlagSpecs = {
 const idRule = "1-64 characters of a-z 0-9 -";
 const stopMsLimit = 3_600_000;
 
-/** A field's text, and where it was given. */
+/** A field's raw text and its source. */
 type Field = { readonly text: string; readonly origin: string };
 type Given = ReadonlyMap<string, Field>;
 

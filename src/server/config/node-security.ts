@@ -79,10 +79,7 @@ export function guardOf(
   return guard;
 }
 
-/**
- * The warning of missing security, for the log and the console at every start; undefined means
- * none.
- */
+/** The startup warning about an insecure configuration, if any. */
 export function insecurityOf({ tls, insecureListen }: NodeConfig): string | undefined {
   if (tls?.optional === true) {
     return "--tls-optional: unauthenticated plaintext connections still have full access";

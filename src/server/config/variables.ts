@@ -3,7 +3,7 @@
 import { UsageError } from "./flags.js";
 
 /**
- * Replaces `${NAME}` in every text.
+ * Replaces `${NAME}` in every string.
  * @throws {UsageError} naming the file and a variable that the environment lacks
  */
 export function withVariables(

@@ -57,8 +57,8 @@ export function banner(facts: BannerFacts): string {
 }
 
 /**
- * The settings that `cachectl` and applications need. The token stays out of the terminal's
- * history.
+ * The environment variables that `cachectl` and applications need. The token stays out of the
+ * terminal's history.
  */
 function environment(data: string): string[] {
   const [ca, token] = ["ca.pem", "admin.token"].map((file) => {
@@ -95,7 +95,7 @@ function quoted(path: string): string {
   return /[^\w@%+=:,./-]/.test(path) ? `'${path}'` : path;
 }
 
-/** The path relative to the working directory, if that is inside it. */
+/** The path relative to the working directory if it lies inside it, otherwise unchanged. */
 function shownPath(path: string): string {
   const short = relative(process.cwd(), path);
   return short.startsWith("..") || short === "" ? path : short;

@@ -1,4 +1,4 @@
-// Plans the nodes of a local cluster: directories, ports, first voters and config files. Changes
+// Plans the nodes of a local cluster: directories, ports, initial voters and config files. Changes
 // that a user made in an existing file are kept, unless a flag overrides them.
 
 import { existsSync, renameSync, writeFileSync } from "node:fs";

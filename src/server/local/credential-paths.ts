@@ -8,7 +8,7 @@ export function credentialsFolder(data: string): string {
   return join(data, "credentials");
 }
 
-/** Whether the cluster in this directory was made with credentials. */
+/** Whether the cluster in this directory was created with credentials. */
 export function isSecured(data: string): boolean {
   return existsSync(join(credentialsFolder(data), "ca.pem"));
 }

@@ -15,7 +15,7 @@ import type { PlannedNode } from "./cluster-plan.js";
 import { credentialsFolder, isSecured } from "./credential-paths.js";
 
 const dayMs = 24 * 3_600_000;
-/** Certificates are replaced at a start when they expire within this many days. */
+/** Certificates that expire within this many days are renewed at startup. */
 const renewalDays = 60;
 /** Milliseconds for one request, and for the whole cluster to accept a token. */
 const requestMsMax = 2000;

@@ -51,7 +51,7 @@ export class NodeProcess {
     return this.#alive;
   }
 
-  /** Whether it ended and cannot start again with its store. */
+  /** Whether the node exited with a store that cannot be reopened. */
   get storeIsLost(): boolean {
     return this.#storeIsLost;
   }

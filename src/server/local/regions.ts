@@ -5,7 +5,7 @@ import { adminServiceDefinition } from "../../gen/services.js";
 import { UsageError } from "../config/flags.js";
 import { clientOf, NoResponse, queryNode } from "../node/query-node.js";
 
-/** Reads "eu:2,us:2,ap:1": the region of each node in turn. @throws {UsageError} */
+/** Parses "eu:2,us:2,ap:1" into one region per node. @throws {UsageError} */
 export function regionsOf(text: string): readonly string[] {
   const seen = new Set<string>();
   return text.split(",").flatMap((part) => {
@@ -24,8 +24,8 @@ const pauseMs = 250;
 
 /**
  * Makes the first region the home region, unless the cluster has one. A home region with a single
- * node keeps the other replica in the next region. Returns why that was not possible; undefined if
- * it is done.
+ * node keeps the other replica in the next region. Returns the reason for a failure, or undefined
+ * on success.
  */
 export async function setHomeRegion(options: {
   readonly address: string;

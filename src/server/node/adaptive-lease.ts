@@ -15,7 +15,7 @@ import type { AdminService } from "../../service/admin/admin-service.js";
 const suspectMs = 25;
 const pollMs = 50;
 const watchMs = 10_000;
-/** Milliseconds for a change of the settings. */
+/** The timeout of a settings change. */
 const changeMs = 5000;
 
 /** The first cluster version that stores the baseline lease duration. */

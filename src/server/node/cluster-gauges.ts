@@ -8,7 +8,7 @@ import type { PrometheusMetrics } from "../../platform/prometheus-metrics.js";
 import type { DelayMeter } from "../../service/admin/delay-meter.js";
 import { factsIn } from "./readiness.js";
 
-/** Events that are worth an alert or a line on a dashboard. */
+/** The history events that are exported as counters. */
 const countedEvents = ["failover", "cold-start", "promotion", "loss", "hand-over", "move", "fence"];
 
 export class ClusterGauges {
@@ -78,10 +78,7 @@ export class ClusterGauges {
     }
   }
 
-  /**
-   * The maximum number of records by which each other node's replicas are behind the primaries
-   * here.
-   */
+  /** For each peer, the maximum replication lag in records behind the local primaries. */
   #lags(): { readonly labels: { readonly to: string }; readonly value: number }[] {
     const lags = new Map<string, number>();
     const { shards } = this.#node.state;

@@ -10,7 +10,7 @@ import type { NodeId } from "../../model/ids.js";
  * which its metrics would show.
  */
 const timeoutMs = { first: 3000 as Duration, again: 15_000 as Duration };
-/** The longest time for which contact with a leader counts. */
+/** How long a leader counts as present after the last contact. */
 const leaderContactMs: Duration = 3000;
 
 export class ExclusionDetector {

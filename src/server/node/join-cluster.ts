@@ -1,5 +1,5 @@
-// `holdfast --join HOST:PORT`: asks any node for the cluster's voters. They are saved in the data
-// directory, so that the node can start again even if that node is gone.
+// `holdfast --join HOST:PORT`: queries any node for the cluster's voters. They are saved in the
+// data directory, so that the node can start again even if that node is gone.
 
 import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -21,7 +21,7 @@ import { openMaterial } from "../config/node-security.js";
 import { clientOf, NoResponse, queryNode } from "./query-node.js";
 import { StartupServer } from "./startup-server.js";
 
-/** Milliseconds for one response. A status waits up to a second for nodes that do not report. */
+/** The request timeout. A status request waits up to a second for nodes that do not report. */
 const requestMsMax = 2000;
 const pauseMs = 250;
 /** Milliseconds before a known member starts with the voters that it saved earlier. */
@@ -108,7 +108,7 @@ function readVoters(file: string): readonly ConfiguredVoter[] {
   return readJsonFile(file) as readonly ConfiguredVoter[];
 }
 
-/** The first cluster with a leader at these addresses, or else the most advanced response. */
+/** The first cluster with a leader at these addresses, or else the most informative response. */
 async function clusterAmong(
   addresses: readonly string[],
   methods: readonly (() => ChannelCredentials)[],

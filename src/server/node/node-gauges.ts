@@ -1,4 +1,4 @@
-// The gauges of a node on /metrics. They are read at the time of the request, unlike the counters.
+// The gauges of a node on /metrics. They are read at scrape time, unlike the counters.
 
 import type { NodeDriver } from "../../driver/node.js";
 import type { FlushStats } from "../../driver/shard/shard-flushes.js";

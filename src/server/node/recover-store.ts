@@ -19,7 +19,7 @@ export type RecoveredStore = {
   readonly index: number;
   readonly shards: number;
   readonly namespaces: readonly string[];
-  /** Nodes of the lost cluster. Each must come back with an empty data directory. */
+  /** Nodes of the lost cluster. Each must rejoin with an empty data directory. */
   readonly nodes: readonly string[];
   /** The journal files that were copied, from which durable namespaces recover. */
   readonly journalFiles: number;
@@ -42,7 +42,8 @@ export async function recoverStore(from: string, to: string, id: NodeId): Promis
   try {
     const next = { self: { id, storeId }, unique: randomIdentity.unique(), at: Date.now() };
     const { batch, state } = recoverCluster(lost.stored, next);
-    // First, so that an interrupted run leaves no cluster that would start without its data.
+    // Copy the journal first, so that an interrupted run leaves no cluster that would start without
+    // its data.
     const journalFiles =
       lost.storeId === undefined
         ? 0

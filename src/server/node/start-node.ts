@@ -185,7 +185,7 @@ async function compose(
     unwatch();
     stopAdaptingLeases();
     endRetries();
-    // Callers first, while the node can still forward their requests.
+    // Close the listeners first, while the node can still forward their requests.
     await Promise.all([grpc.close(), http.close(), redis.close()]);
     node.stop();
     transport.close();
@@ -245,10 +245,7 @@ function topologyOf(node: NodeDriver): ConstructorParameters<typeof GrpcServer>[
 
 /** Milliseconds for the handover after a signal. */
 const handOverMs = 3000;
-/**
- * Bytes that a slow disk writes in a millisecond: a node must have the time to write its
- * checkpoint.
- */
+/** The assumed throughput of a slow disk, for reserving time to write the checkpoint. */
 const writtenPerMs = 50_000;
 
 function leaving(node: NodeDriver, grpc: GrpcServer, redis: RedisListener): RunningNode["leave"] {
@@ -365,7 +362,7 @@ function redisListener(
 /** The time reserved for the final sync at shutdown. */
 const syncMs = 1000;
 
-/** The last steps of a node. A second call of either waits for the first. */
+/** The shutdown steps. A second call of either waits for the first. */
 function endings(node: NodeDriver, stop: () => Promise<void>): Pick<RunningNode, "seal" | "stop"> {
   let sealed: Promise<void> | undefined;
   let stopped: Promise<void> | undefined;

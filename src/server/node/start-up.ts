@@ -10,7 +10,7 @@ import { type Shard, sameMember } from "../../model/shard-map.js";
 /** `stuck` means that an operator has to deal with a journal. */
 type Phase = "joining" | "restoring" | "stuck" | "done";
 
-/** A node that has not joined after this many milliseconds and two leases waits for others. */
+/** A node that has not joined after this time plus two leases is assumed to wait for peers. */
 const joinMs = 3000;
 
 export class StartUp {
@@ -54,7 +54,7 @@ export class StartUp {
     if (recoverySet === undefined) return "done";
     if (recovery !== undefined) return this.#phaseOfClosed(shard);
     if (primary === undefined || !isEligible(state.nodes, primary)) {
-      // It is about to get a primary or to be closed, unless it waits for a replica.
+      // The shard is about to get a primary or to be closed, unless it waits for a replica.
       return inSync.every((one) => isEligible(state.nodes, one)) ? "restoring" : "done";
     }
     if (!sameMember(primary, member)) return "done";

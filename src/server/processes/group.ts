@@ -17,9 +17,9 @@ const exitWindowMs = 60_000;
 type Child = {
   readonly flags: Flags;
   process: ChildProcess | undefined;
-  /** Whether it ever ran: a node that cannot start has a wrong flag or file. */
+  /** Whether it ever started. If not, its configuration is assumed to be invalid. */
   hasStarted: boolean;
-  /** Its disk can be used only after it is wiped. */
+  /** Whether its data directory must be wiped before a restart. */
   storeIsLost: boolean;
   /** The times of its recent exits. */
   exits: readonly number[];
@@ -95,7 +95,7 @@ export class ProcessGroup {
   }
 }
 
-/** All share the standard streams: each log line names its node. */
+/** Children inherit stdout and stderr, since each log line names its node. */
 function launch(flags: Flags): ChildProcess {
   const self = fileURLToPath(import.meta.url);
   const program = join(dirname(self), `../main${extname(self)}`);

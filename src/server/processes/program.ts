@@ -12,7 +12,7 @@ const oneShotFlags = ["help", "version", "format", "recover-from"];
 
 const print = (line: string): void => void process.stderr.write(`holdfast: ${line}\n`);
 
-/** Returns undefined if it is invalid, which the node itself reports. */
+/** Returns undefined for an invalid configuration, which the node itself then reports. */
 function configOf(flags: Flags): NodeConfig | undefined {
   try {
     return readNodeConfig(flags, process.cwd());
