@@ -18,7 +18,7 @@ const durationUnits: ReadonlyMap<string, number> = new Map([
   ["d", 86_400_000],
 ]);
 
-const quantityPattern = /^(\d{1,16}(?:\.\d{1,6})?)\s*([a-z]*)$/;
+const quantityPattern = /^(\d{1,16})(?:\.(\d{1,6}))?\s*([a-z]*)$/;
 
 /**
  * A size in bytes: a plain integer, or a number with b, kb, mb, gb or tb (powers of 1024, also
@@ -67,10 +67,14 @@ function formatQuantity(
 
 function parseQuantity(text: string, units: ReadonlyMap<string, number>): number | undefined {
   const parts = quantityPattern.exec(text.trim().toLowerCase());
-  const unit = units.get(parts?.[2] ?? "?");
+  const unit = units.get(parts?.[3] ?? "?");
   if (parts === null || unit === undefined) return undefined;
-  const amount = Number(parts[1]) * unit;
-  return Number.isSafeInteger(amount) ? amount : undefined;
+  // In floating point, 1.1 hours is not a whole number of milliseconds.
+  const [, integer, fraction = ""] = parts;
+  const scaled = BigInt(integer + fraction) * BigInt(unit);
+  const scale = 10n ** BigInt(fraction.length);
+  const amount = Number(scaled / scale);
+  return scaled % scale === 0n && Number.isSafeInteger(amount) ? amount : undefined;
 }
 
 /** true for "on" and "true", false for "off" and "false"; otherwise undefined. */

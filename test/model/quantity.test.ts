@@ -29,6 +29,15 @@ describe("sizes", () => {
 });
 
 describe("durations", () => {
+  it.each(Object.entries({ s: 1, m: 60, h: 3600, d: 86_400 }))(
+    "in %s may have any three decimals",
+    (unit, seconds) => {
+      const thousandths = Array.from({ length: 5000 }, (_, at) => at);
+      const wrong = thousandths.filter((n) => parseDuration(`${n / 1000}${unit}`) !== n * seconds);
+      expect(wrong).toEqual([]);
+    },
+  );
+
   it("are milliseconds without a unit", () => {
     expect(parseDuration("500")).toBe(500);
     expect(parseDuration("500ms")).toBe(500);
