@@ -30,6 +30,7 @@ import {
   wholeTag,
 } from "../../sdk/query-board.js";
 import { isAt, type OriginSettings } from "../origin-options.js";
+import { NewTables } from "./new-tables.js";
 import { type Relation, relationsOf, writersOf } from "./relations.js";
 import type { UnreadTables } from "./unread-tables.js";
 
@@ -80,10 +81,7 @@ export class QueryBoard {
   #board: Board | undefined;
   /** The position at which the board gains a column. */
   #rebuildAt: LogPosition | undefined;
-  /** Tables already published to applications; undefined means none were published yet. */
-  #listed: Set<string> | undefined;
-  /** Tables not yet listed, each with the next transaction ID at the time of its discovery. */
-  readonly #new = new Map<string, bigint>();
+  readonly #newTables = new NewTables();
 
   constructor(parts: QueryBoardParts) {
     this.#parts = parts;
@@ -123,12 +121,12 @@ export class QueryBoard {
   /** Call regularly, once everything that the last schema change affected is invalidated. */
   async following(catalogue: Catalogue): Promise<void> {
     const { database, onWaiting } = this.#parts;
-    const isSame = this.#description?.catalogue.text === catalogue.text && this.#new.size === 0;
+    const isSame = this.#description?.catalogue.text === catalogue.text && this.#newTables.isEmpty;
     if (this.#isRefreshing || (isSame && performance.now() < this.#refreshAt)) return;
     this.#isRefreshing = true;
     try {
       const names = catalogue.tables.map(({ schema, table }) => tableName(schema, table));
-      const settled = new Set(await this.#settledOf(names));
+      const settled = await this.#newTables.settledOf(names, database);
       const [relations, writers] = [await relationsOf(database), await writersOf(database)];
       const isStandby = (await database.standbyRun()) !== undefined;
       this.#description = { catalogue, relations, writers, settled, isStandby };
@@ -220,27 +218,6 @@ export class QueryBoard {
     if (feed.confirmed >= column.usableAt) return true;
     this.#rebuildAt = column.usableAt;
     return false;
-  }
-
-  /**
-   * The tables with no changes in flight from before they were tracked. A new table is not tracked
-   * immediately.
-   */
-  async #settledOf(names: readonly string[]): Promise<ReadonlySet<string>> {
-    this.#listed ??= new Set(names);
-    const listed = this.#listed;
-    const present = new Set(names);
-    for (const name of listed) if (!present.has(name)) listed.delete(name);
-    const others = names.filter((name) => !listed.has(name));
-    if (others.length === 0) return listed;
-    const { oldest, next } = await this.#parts.database.snapshot();
-    for (const name of others) {
-      const since = this.#new.get(name) ?? next;
-      if (oldest >= since) listed.add(name);
-      if (oldest >= since) this.#new.delete(name);
-      else this.#new.set(name, since);
-    }
-    return listed;
   }
 }
 
