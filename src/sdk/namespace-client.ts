@@ -243,6 +243,10 @@ export class NamespaceClient<Value> {
   set(key: Key, value: Value, options?: SetOptions): Promise<SetResult>;
   set(key: Key, value: Value, options: SetOptions = noOptions): Promise<SetResult> {
     if (options !== noOptions) warnUnknownOptions("set", options, setNames);
+    return this.#setOrDelete(key, value, options);
+  }
+
+  #setOrDelete(key: Key, value: Value, options: SetOptions): Promise<SetResult> {
     const written = this.#set(key, value, options);
     if (!options?.orDelete) return written;
     return written.catch((error: unknown) => this.#deleteOld(key, error, options));
@@ -309,7 +313,7 @@ export class NamespaceClient<Value> {
   }
 
   async #setPair(entry: readonly [Key, Value], options: SetOptions): Promise<SetResult> {
-    if (Array.isArray(entry)) return this.#set(entry[0], entry[1], options);
+    if (Array.isArray(entry)) return this.#setOrDelete(entry[0], entry[1], options);
     const text = `an entry must be a [key, value] pair, not ${JSON.stringify(entry)}`;
     throw new CacheError("INVALID_ARGUMENT", text);
   }

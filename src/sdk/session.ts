@@ -44,7 +44,7 @@ export class Session {
     name: string,
     options?: { readonly codec: Codec<Value> },
   ): NamespaceClient<Value> | NamespaceClient<Uint8Array> {
-    if (options === undefined) return namespaceClient(name, bytes, this.#parts, this.#seen);
+    if (options?.codec === undefined) return namespaceClient(name, bytes, this.#parts, this.#seen);
     return namespaceClient(name, options.codec, this.#parts, this.#seen);
   }
 }

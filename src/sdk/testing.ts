@@ -121,7 +121,7 @@ export class FakeCache implements Cache {
     name: string,
     options?: { readonly codec: Codec<Value> },
   ): NamespaceClient<Value> | NamespaceClient<Uint8Array> {
-    if (options === undefined) return new WatchedNamespace(name, bytes, this.#parts);
+    if (options?.codec === undefined) return new WatchedNamespace(name, bytes, this.#parts);
     return new WatchedNamespace(name, options.codec, this.#parts);
   }
 

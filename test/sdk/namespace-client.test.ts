@@ -106,7 +106,16 @@ it("rejects options and values of the wrong type", async () => {
   await expect(wide.set("k", value)).rejects.toMatchObject(wrong);
 });
 
-it("deletes the old value with `orDelete` only if it can be reloaded", async () => {
+it("uses bytes for a namespace whose options have no codec", async () => {
+  const cache = new FakeCache();
+  for (const source of [cache, cache.session()]) {
+    const items = source.namespace<Uint8Array>("default", {} as never);
+    await items.set("a", Uint8Array.of(7));
+    expect([...((await items.get("a")) ?? [])]).toEqual([7]);
+  }
+});
+
+it.each(["set", "setMany"])("%s with `orDelete` deletes only a reloadable value", async (call) => {
   await using node = await startOneNode();
   await using client = await connect({ endpoints: [node.address] });
   await client.admin.createNamespace("carts", { eviction: "none" });
@@ -116,7 +125,10 @@ it("deletes the old value with `orDelete` only if it can be reloaded", async () 
   for (const name of ["default", "carts"]) {
     const items = client.namespace(name, { codec: text });
     await items.set("a", "old");
-    const refused = (options: object) => items.set("a", large, options).catch(String);
+    const refused = (options: object) =>
+      call === "set"
+        ? items.set("a", large, options).catch(String)
+        : items.setMany([["a", large]], options).then(String);
     const plain = [await refused({}), await items.get("a")];
     results[name] = [...plain, await refused({ orDelete: true }), await items.get("a")];
     await items.set("a", "old");

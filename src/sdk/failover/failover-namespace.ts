@@ -28,9 +28,8 @@ import type {
   NamespaceClient,
   TouchResult,
 } from "../namespace-client.js";
-import { isUnstorable } from "../old-value.js";
 import type { Receipt } from "../receipt.js";
-import { hasCondition, type SetOptions, type WriteOptions } from "../set-fields.js";
+import type { SetOptions, WriteOptions } from "../set-fields.js";
 import { StoredForm } from "../stored-form.js";
 import {
   hitsOf,
@@ -42,6 +41,7 @@ import {
 import { ClusterClients } from "./cluster-clients.js";
 import { earliestStamp, marked } from "./cluster-marks.js";
 import {
+  deletesOldValue,
   type Frozen,
   frozenCodec,
   frozenEntry,
@@ -192,14 +192,12 @@ class FailoverNamespace<Value> extends WatchedNamespace<Value> {
       try {
         return markedResult(await this.#setters.of(at.cluster).set(key, encoded, own), at.cluster);
       } catch (error) {
-        // The old value is deleted, so the call has changed the key although it fails.
-        if (own.orDelete && !hasCondition(own) && isUnstorable(error)) return error;
+        if (deletesOldValue(own, error)) return error as CacheError;
         throw error;
       }
     };
     const write: Call<SetResult | CacheError>["write"] = {
-      change: (result) =>
-        this.#ofKeys(result instanceof CacheError || isChange(options, result) ? [key] : []),
+      change: (result) => this.#ofKeys(isChange(options, result) ? [key] : []),
       isForwarded: (link, result) => link === "writes" && isForwardedSet(options, result),
     };
     const call = { keys: [key], send, write };

@@ -4,7 +4,9 @@ import { CacheError } from "../../model/cache-error.js";
 import type { SetResult } from "../call/operation.js";
 import type { Codec } from "../codec.js";
 import { checkedKey, copyKey, type Key } from "../item-fields.js";
+import { isUnstorable } from "../old-value.js";
 import type { SetOptions } from "../set-fields.js";
+import { hasCondition } from "../set-fields.js";
 import { StoredForm } from "../stored-form.js";
 import { clusterOf, marked, replacesValue, unconditionalStamp, unmarked } from "./cluster-marks.js";
 
@@ -47,8 +49,14 @@ export function optionsIn(cluster: number, options: SetOptions): SetOptions | un
   return own;
 }
 
+/** Whether a set has changed its key although it fails with this error. */
+export function deletesOldValue(options: SetOptions, error: unknown): boolean {
+  return Boolean(options.orDelete) && !hasCondition(options) && isUnstorable(error);
+}
+
 /** Whether a set may have made the key's value in other clusters outdated. A fill does not. */
 export function isChange(options: SetOptions, result?: SetResult | CacheError): boolean {
+  if (deletesOldValue(options, result)) return true;
   if (options.loadStamp) return replacesValue in options;
   if (result instanceof CacheError) return result.retryable || result.outcome !== "refused";
   // Another cluster may have the value that `ifPresent` did not find here.
