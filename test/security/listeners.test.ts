@@ -1,6 +1,8 @@
 // Connections that receive data without sending requests: they get only what their user may read,
 // and nothing once that user has lost its access, whichever way it was lost.
+import { once } from "node:events";
 import { afterAll, afterEach, beforeAll, expect, it, vi } from "vitest";
+import { RedisListener } from "../../src/api/resp/listener.js";
 import * as services from "../../src/gen/services.js";
 import { connect } from "../../src/sdk/index.js";
 import { eventually, until } from "../eventually.js";
@@ -277,4 +279,16 @@ it("keeps delivering from other databases when a user loses one role", async () 
   expect(kindsWhere(all, (one) => one.received().includes("hidden"))).toEqual([]);
   // The client will get no more invalidations, so it must drop its cache.
   expect(all.get("TRACKING at second")?.received()).toBe('[["invalidate",null]]');
+});
+
+it("fails an import stream when the node is at its client limit", async () => {
+  vi.spyOn(RedisListener.prototype, "open").mockReturnValue("ERR max number of clients reached");
+  const { node, authority } = cluster.first;
+  const { path, requestSerialize } = services.originServiceDefinition.import;
+  const client = clientAs(node.address, authority.ca, { token: cluster.root });
+  const call = client.makeBidiStreamRequest(path, requestSerialize, (bytes) => bytes).resume();
+  call.write({ namespace: "shop" } as never);
+  const [error] = await once(call, "error");
+  client.close();
+  expect(error.message).toContain("max number of clients reached");
 });

@@ -84,11 +84,9 @@ export class ImportStreams {
     const options = { rateLimiter: undefined, isBrief: false, isUnordered: true };
     const visitor = { caller, namespace, isImporter, ...options };
     call.write({});
-    if (this.#backend.redis.open(wireOf(call), "import", visitor) === undefined) {
-      throw new CacheError(
-        "OVERLOADED",
-        "this node has reached its limit of Redis client connections",
-      );
+    const opened = this.#backend.redis.open(wireOf(call), "import", visitor);
+    if (typeof opened === "string") {
+      throw new CacheError("OVERLOADED", `cannot open a Redis connection: ${opened}`);
     }
   }
 
