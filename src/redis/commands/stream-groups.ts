@@ -166,6 +166,8 @@ function claim(items: Items, args: Args): Reply {
       at++;
     }
   }
+  // Redis ignores a negative count.
+  if (times !== undefined && times < 0) times = undefined;
   if (deliveredAt < 0 || deliveredAt > items.wall) deliveredAt = items.wall;
   const { group, groups } = opening;
   if (lastId > group.lastId) groups.put({ ...group, lastId });

@@ -88,6 +88,9 @@ export const sameStreams: Readonly<Record<string, string>> = {
     XCLAIM s g c2 0 2-0 JUSTID
     XCLAIM s g c2 100000 2-0
     XCLAIM s g c2 0 2-0 9-0 IDLE 5 RETRYCOUNT 7
+    XCLAIM s g c2 0 2-0 RETRYCOUNT 9223372036854775807
+    XCLAIM s g c2 0 2-0 RETRYCOUNT -1
+    XCLAIM s g c2 0 2-0 RETRYCOUNT 7
     XCLAIM s g c2 0 1-0 FORCE JUSTID
     XCLAIM s g c2 x 1-0
     XPENDING s g

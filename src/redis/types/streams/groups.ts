@@ -165,7 +165,9 @@ export class Groups {
 
   /** Records an entry's delivery to a consumer. The caller updates the consumer's counts. */
   putPending(group: string, { id, consumer, deliveredAt, deliveryCount }: Pending): void {
-    const writer = new Writer(64).f64(deliveredAt).varint(deliveryCount).raw(bytesOf(consumer));
+    // XCLAIM can set any 64-bit count.
+    const count = Math.min(deliveryCount, Number.MAX_SAFE_INTEGER);
+    const writer = new Writer(64).f64(deliveredAt).varint(count).raw(bytesOf(consumer));
     put(this.#pending, pendingKey(group, id), writer.finishPooled());
   }
 
