@@ -72,6 +72,9 @@ export class MergeHistory {
   }
 
   #strandOf(slot: Slot): Strand {
-    return this.tables.strands.findLast(({ lo }) => lo <= slot) ?? unmerged;
+    const { strands } = this.tables;
+    // Most shards were never merged, and every TTL lookup comes here.
+    if (strands.length === 0) return unmerged;
+    return strands.findLast(({ lo }) => lo <= slot) ?? unmerged;
   }
 }

@@ -38,6 +38,11 @@ export class Lookahead {
     return this.#count > 0 && this.#count <= argsMax && this.#arg();
   }
 
+  /** Whether that request consists only of the name. */
+  get isBare(): boolean {
+    return this.#count === 1;
+  }
+
   /** Reads the rest of that request. The views are valid as long as the input is. */
   args(): Uint8Array[] | undefined {
     const args = new Array<Uint8Array>(this.#count);

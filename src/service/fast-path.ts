@@ -30,7 +30,7 @@ export class FastPathRoute {
   readonly name: string;
   readonly id: NamespaceId;
   readonly readMode: ReadMode;
-  /** Whether its items are in the shards of their keys, and not with the Redis of an import. */
+  /** Whether each item is in its key's shard, rather than one slot or an import's source. */
   readonly isRead: boolean;
   /** Whether, in addition, writes need not reach an origin. */
   readonly isWritten: boolean;

@@ -79,6 +79,7 @@ export type Client = Subscriber & {
   readonly isImporter: boolean;
   /** Whether its commands must take effect in order. */
   readonly isOrdered: boolean;
+  readonly isSubscriber: boolean;
   name: string;
   readonly library: { name: string; version: string };
   version: RespVersion;

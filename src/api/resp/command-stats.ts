@@ -28,6 +28,8 @@ export type Call = {
   readonly startedAt: number;
   /** Whether it was only added to a transaction. */
   readonly isQueued: boolean;
+  /** Whether it may wait for a key. XREAD does so only with BLOCK. */
+  isBlocking?: true;
 };
 
 /** A call in the client's current database that began `ms` milliseconds ago. */

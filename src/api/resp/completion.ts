@@ -17,7 +17,7 @@ import type { Published } from "./peers.js";
 import type { Notifications } from "./push/notifications.js";
 import type { Tracker, Tracking } from "./push/tracking.js";
 
-/** The parts of a client that effects concern. */
+/** The client methods that effects need. */
 export type Writer = {
   /** Why the client may not write to a namespace. Writes are allowed by default. */
   denial?(action: "write", namespace: string): ErrorReply | undefined;
@@ -96,8 +96,7 @@ export class Completion {
   end(call: Call, reply: Reply | undefined): void {
     const { command, args, namespace, startedAt, isQueued } = call;
     // Time spent blocked does not make a command slow.
-    const mayBlock =
-      command.name.startsWith("wait") || ("waitMs" in command && command.waitMs !== undefined);
+    const mayBlock = call.isBlocking || command.name === "wait" || command.name === "waitaof";
     const ms = mayBlock ? 0 : performance.now() - startedAt;
     // A rejected step of a transaction gives the same error to all its commands.
     const errors = command.name === "exec" && Array.isArray(reply) && reply.filter(isError);

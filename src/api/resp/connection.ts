@@ -566,6 +566,7 @@ export class Connection extends ClientState implements Client, Holder {
     }
     // Copy the arguments, so that the request does not retain the whole input buffer.
     const request = { command, args: args.map((arg) => arg.slice()), ms };
+    if (this.#call !== undefined) this.#call.isBlocking = true;
     this.#isBlocked = true;
     this.#await(this.waits.run(this.services.data, this, request), () => {
       this.#isBlocked = false;

@@ -109,7 +109,7 @@ export class WrittenShards {
     return response.achieved - 1;
   }
 
-  /** Some key that belongs to the shard: requests find their shard by a key. */
+  /** Finds any key in the shard, since requests are routed by key. */
   #keyIn(data: Data, { slots }: Shard): { namespace: string; key: Uint8Array } | undefined {
     for (const namespace of this.#namespaces) {
       const slotOf = data.options.slots.slotsOf(namespace);

@@ -417,9 +417,9 @@ export class ItemLayout implements SharedItems {
   setExpiresAt(item: Handle, time: ShardTime): void {
     const words = this.#words[item >>> regionShift]!;
     const at = (item & slotMask) << 1;
-    const optionalFields = Math.min(time, timeMax);
-    words[at + 3] = optionalFields;
-    words[at + 4] = (words[at + 4]! & ~expiresMask) | Math.floor(optionalFields / half);
+    const clamped = Math.min(time, timeMax);
+    words[at + 3] = clamped;
+    words[at + 4] = (words[at + 4]! & ~expiresMask) | Math.floor(clamped / half);
   }
 
   /** The end of the item's grace period, after which it may be removed; 0 means never. */

@@ -15,8 +15,8 @@ export function respondWithoutApplying(
   const { requestId, basisIndex } = logged;
   if (requestId === undefined) return undefined;
   // ⚑ request-once
-  const withRequestResult = state.requests.get(requestId);
-  if (withRequestResult !== undefined) return withRequestResult.result;
+  const stored = state.requests.get(requestId);
+  if (stored !== undefined) return stored.result;
   if (requestId === "" || basisIndex >= index) {
     const message = "a request needs an id and a basisIndex below its own index";
     return { ok: false, index, code: "INVALID_ARGUMENT", message };

@@ -143,13 +143,13 @@ function bitop(items: Items, [, name, to = none, ...keys]: Args): Reply {
   const values = keys.map((key) => items.text(key) ?? none);
   const length = values.reduce((max, value) => Math.max(max, value.length), 0);
   items.work.spend((length * values.length) / bytesPerElement, "combine fewer keys at once");
-  const args = new Int32Array(Math.ceil(length / 4)).fill(isNot || upper(name) === "AND" ? -1 : 0);
-  const other = new Int32Array(args.length);
+  const words = new Int32Array(Math.ceil(length / 4)).fill(isNot || upper(name) === "AND" ? -1 : 0);
+  const other = new Int32Array(words.length);
   for (const value of values) {
     new Uint8Array(other.fill(0, value.length >> 2).buffer).set(value);
-    operation(args, other);
+    operation(words, other);
   }
-  const result = new Uint8Array(args.buffer, 0, length);
+  const result = new Uint8Array(words.buffer, 0, length);
   if (result.length === 0) items.remove(to);
   else items.put(to, result, "none");
   return result.length;

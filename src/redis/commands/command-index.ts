@@ -10,33 +10,33 @@ function hashOf(bytes: Uint8Array, start: number, end: number): number {
   return hash & (size - 1);
 }
 
+type Entry<T> = { readonly name: string; readonly command: T; readonly next: Entry<T> | undefined };
+
 export class CommandIndex<T extends { readonly name: string }> {
-  readonly #rows: (readonly { readonly name: Uint8Array; readonly command: T }[] | undefined)[] =
-    new Array(size).fill(undefined);
+  readonly #buckets: (Entry<T> | undefined)[] = new Array(size).fill(undefined);
 
   constructor(commands: readonly T[]) {
     for (const command of commands) {
-      const name = Buffer.from(command.name);
-      const at = hashOf(name, 0, name.length);
-      this.#rows[at] = [...(this.#rows[at] ?? []), { name, command }];
+      const { name } = command;
+      const at = hashOf(Buffer.from(name), 0, name.length);
+      this.#buckets[at] = { name, command, next: this.#buckets[at] };
     }
   }
 
   /** The command whose name is `bytes[start, end)`. */
   find(bytes: Uint8Array, start: number, end: number): T | undefined {
-    const rows = this.#rows[hashOf(bytes, start, end)];
-    if (rows === undefined) return undefined;
-    for (const { name, command } of rows) if (isName(name, bytes, start, end)) return command;
-    return undefined;
+    let entry = this.#buckets[hashOf(bytes, start, end)];
+    while (entry !== undefined && !isName(entry.name, bytes, start, end)) entry = entry.next;
+    return entry?.command;
   }
 }
 
-function isName(name: Uint8Array, bytes: Uint8Array, start: number, end: number): boolean {
+function isName(name: string, bytes: Uint8Array, start: number, end: number): boolean {
   if (name.length !== end - start) return false;
   for (let i = 0; i < name.length; i++) {
     const byte = bytes[start + i] ?? 0;
     const isCapital = byte >= 0x41 && byte <= 0x5a;
-    if ((isCapital ? byte | lowerBit : byte) !== name[i]) return false;
+    if ((isCapital ? byte | lowerBit : byte) !== name.charCodeAt(i)) return false;
   }
   return true;
 }

@@ -49,12 +49,12 @@ function tableOf(first: Uint8Array, second: Uint8Array, width: number): Int32Arr
 /** Returns the subsequence's ranges, last first. Ties are broken as in Redis. */
 function matchesOf(items: Items, first: Uint8Array, second: Uint8Array): Match[] {
   const width = Math.ceil(second.length / 32);
-  const args = (first.length + 256) * width;
-  if (args > wordsMax) {
+  const words = (first.length + 256) * width;
+  if (words > wordsMax) {
     const lengths = `${first.length} and ${second.length} bytes`;
     throw unsupported(`ERR LCS supports strings of up to 4096 bytes each; got ${lengths}`);
   }
-  items.work.spend(args / wordsPerElement, "compare fewer strings at once");
+  items.work.spend(words / wordsPerElement, "compare fewer strings at once");
   const table = tableOf(first, second, width);
   const matches: Match[] = [];
   for (let i = first.length - 1, j = second.length - 1; i >= 0 && j >= 0; ) {

@@ -234,6 +234,22 @@ it("meters a rejected rename across slots as a failure", async () => {
   expect(labels).toEqual(["step NO_PRIMARY"]);
 });
 
+it("meters a rejected transaction as one failure", async () => {
+  using client = open(nodes[0] as RedisNode);
+  vi.spyOn(Data.prototype, "ask").mockReturnValueOnce(new CacheError("NO_PRIMARY", "no primary"));
+  const requests = [["MULTI"], ["INCR", "{t}a"], ["INCR", "{t}b"], ["EXEC"]];
+  expect(await metered(() => client.pipeline(requests))).toEqual(["step NO_PRIMARY"]);
+});
+
+it("times XREAD unless it has the BLOCK option", async () => {
+  using client = open(nodes[0] as RedisNode);
+  const count = vi.spyOn(CommandStats.prototype, "count");
+  await client.call("XREAD", "STREAMS", "timed", 0);
+  await client.call("XREAD", "BLOCK", 1, "STREAMS", "timed", 0);
+  const calls = count.mock.calls.filter(([name]) => name === "xread");
+  expect(calls.map(([, , ms]) => ms > 0)).toEqual([true, false]);
+});
+
 it("logs slow commands without taking them out of their batch", async () => {
   vi.spyOn(CommandStats.prototype, "isSlow").mockReturnValue(true);
   const steps = vi.spyOn(Data.prototype, "step");

@@ -50,7 +50,7 @@ export class SessionFastPath {
     const { item, result } = this.#plain;
     const route = this.#routeOf(namespace);
     item.point(reader.view, fields.keyAt, fields.keyEnd);
-    // The primary's response suits every mode.
+    // The primary's response satisfies every read mode.
     const shard = route && this.#plain.read(route, fields.epoch, mayLoad);
     if (shard === undefined) return false;
     this.#tags[this.#answered++] = tag;
@@ -68,9 +68,9 @@ export class SessionFastPath {
   }
 
   /**
-   * Carries out the current set. Returns false if it needs the general path, which also finds its
-   * faults.
-   * @param mayWait whether another operation may stay unanswered
+   * Runs the current set. Returns false if it needs the general path, which also reports invalid
+   * arguments.
+   * @param mayWait whether the stream is below its limit of pending operations
    */
   set(tag: number, namespace: string, mayWait: boolean): boolean {
     const { fields, reader, out } = this.#parts;

@@ -71,7 +71,7 @@ export class CommandBatch {
   }
 
   /**
-   * Takes the next requests, as far as it can. Returns false if nothing was read or written.
+   * Serves as many of the next requests as possible. Returns false if nothing was read or written.
    * Replies that must wait for other nodes or for `earlier` ones are returned as a run, which the
    * caller starts.
    */
@@ -86,12 +86,16 @@ export class CommandBatch {
       return false;
     }
     const [executor, writer] = [this.#executor, this.#writer];
-    if (!this.#begin(client, earlier)) return false;
     const { operation, batch } = executor;
     const { view, unreadAt: start, unreadEnd } = parser;
+    if (!this.#select(client)) return false;
+    // Commands such as PING are not batched, and should not pay for the clock and the lease.
+    const item = this.#facts.tag === undefined ? batch.item : undefined;
+    if (!operation.decode(view, start, unreadEnd, item)) return false;
+    if (!this.#begin(client, earlier)) return false;
     const written = writer.length;
     let [at, writesEnd, weight] = [start, start, 0];
-    while (executor.decode(view, at, unreadEnd) && this.#admits(client)) {
+    while (this.#admits(client)) {
       if (limiter !== undefined && limiter.waitMs(batch.now) > 0) break;
       if (!this.#route(client, at)) break;
       limiter?.charge(batch.now, operation.cost);
@@ -101,6 +105,7 @@ export class CommandBatch {
       if (!operation.isRead && executor.shard !== undefined) writesEnd = at;
       weight += operation.isPlain ? 1 : Math.max(commandWeight, operation.cost);
       if (weight >= weightMax || writer.length + at - start > bytesMax || executor.isSpent) break;
+      if (!operation.decode(view, at, unreadEnd, item)) break;
     }
     let run = this.#run;
     this.#run = undefined;
@@ -149,11 +154,16 @@ export class CommandBatch {
     return run;
   }
 
-  #begin(client: Client, earlier: Earlier | undefined): boolean {
+  /** Looks up the client's namespace. Returns false if its commands are never batched. */
+  #select(client: Client): boolean {
     // Only a step reports what client-side caches and the importer need.
     if (client.tracker !== undefined || client.isImporter) return false;
-    if (!this.#executor.begin(client.namespace)) return false;
     this.#facts = client.services.data.options.facts.of(client.namespace);
+    return true;
+  }
+
+  #begin(client: Client, earlier: Earlier | undefined): boolean {
+    if (!this.#executor.begin(client.namespace)) return false;
     this.#earlier = earlier;
     this.#firstNumber = this.#number;
     this.#mayRead = false;
@@ -165,7 +175,7 @@ export class CommandBatch {
   #beginOne(client: Client, args: Args): boolean {
     const { operation } = this.#executor;
     if (!operation.assign(operation.named(args[0]), args)) return false;
-    return this.#begin(client, undefined) && this.#admits(client);
+    return this.#select(client) && this.#begin(client, undefined) && this.#admits(client);
   }
 
   #admits(client: Client): boolean {
@@ -238,7 +248,7 @@ export class CommandBatch {
     return form === "data" && (operation.isRead || isAsync) && remote.admits();
   }
 
-  /** Whether the keys are in several slots, not all of which can be read here and now. */
+  /** Whether the keys are in several slots, not all of which can be read locally at once. */
   #isSpread(keys: Args, first: Slot): boolean {
     const { batch, shard } = this.#executor;
     if (this.#earlier === undefined && batch.leadsAll) return false;

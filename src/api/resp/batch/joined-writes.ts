@@ -12,7 +12,7 @@ import { commandsOf, type DataClient, type StepResponse } from "../data.js";
 import type { MaybeAsync } from "../maybe-async.js";
 import type { SlotCommand } from "../slot-queues.js";
 
-/** The commands of one step, and their bytes. */
+/** Limits on the commands in one step, and on their size. */
 const joinedMax = 64;
 const joinedBytesMax = 64 * 1024;
 /** Slots that are tracked at once. This bounds the work at the end of an iteration. */
@@ -35,7 +35,7 @@ export type Member = {
   readonly started: (member: Member, step: JoinedStep) => void;
 };
 
-/** The slots with the same remainder, of which one at a time has a group. */
+/** A hash bucket of slots. It holds at most one pending group. */
 class Lane {
   lastHash = -1;
   lastClient = 0;
@@ -62,7 +62,7 @@ export class JoinedWrites {
 
   /**
    * Starts the pending group unless a command may be added to it. Connections share only writes to
-   * one key: a slow command or a delete makes the whole step wait, and so it would anyway.
+   * one key: a slow command or a delete makes the whole step wait; on one key it would anyway.
    * @param key undefined if the command has several
    */
   prepare(client: Client, slot: Slot, key: Uint8Array | undefined): void {
@@ -138,7 +138,7 @@ function start(lane: Lane): void {
   }
 }
 
-/** Stands for all members, and notes the step's record for WAIT and read-your-writes. */
+/** Represents all members, and records the write for WAIT and read-your-writes. */
 function clientOf({ client }: Member, members: readonly Member[]): DataClient {
   const { namespace, version } = client;
   const noteWrite: Client["noteWrite"] = (name, slot, shard, sequence, map) => {

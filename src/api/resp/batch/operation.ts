@@ -37,7 +37,7 @@ export class Backoff {
 export class Candidate implements Tally {
   readonly name: string;
   readonly command: Command;
-  /** What it can be in a batch. */
+  /** How a batch runs the command. */
   readonly form: "data" | "script" | "transaction" | "none";
   readonly spread: "list" | "sum" | "ok" | undefined;
   readonly local = new Backoff();
@@ -61,12 +61,12 @@ type Call = { readonly candidate: Candidate; readonly args: Args };
 export class Operation {
   /** The command, or MULTI. */
   candidate: Candidate;
-  /** Whether it is in the batch's item. Then `calls` and `keys` are not set. */
+  /** Whether it was decoded into the batch's item. Then `calls` and `keys` are not set. */
   isPlain = false;
   isRead = false;
   calls: readonly Call[] = [];
   keys: Args = [];
-  /** What it counts against a rate limit. */
+  /** Its cost for rate limiting. */
   cost = 1;
   /** Its end in the input. */
   end = 0;
@@ -80,7 +80,7 @@ export class Operation {
     this.candidate = this.#get;
   }
 
-  /** The name must be a command's. */
+  /** Looks up a command that is known to exist. */
   named(name: Uint8Array = emptyBytes): Candidate {
     return this.#index.find(name, 0, name.length) as Candidate;
   }
@@ -134,7 +134,7 @@ export class Operation {
   }
 
   #transaction(multi: Candidate): boolean {
-    if (this.#input.args()?.length !== 1) return false;
+    if (!this.#input.isBare) return false;
     const calls: Call[] = [];
     let key: Uint8Array | undefined;
     let isRead = true;
@@ -152,7 +152,7 @@ export class Operation {
     this.calls = calls;
     this.isRead = isRead;
     this.cost = calls.length + 1;
-    return key !== undefined && this.#input.args()?.length === 1;
+    return key !== undefined && this.#input.isBare;
   }
 
   #nextCandidate(): Candidate | undefined {

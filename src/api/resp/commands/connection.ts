@@ -12,15 +12,14 @@ const pong: Reply = { kind: "status", text: "PONG" };
 
 function ping(client: Client, args: Args): Reply | Promise<Reply> {
   if (args.length > 2) throw new CommandError("ERR wrong number of arguments for 'ping' command");
-  const { followed, version, isImporter, services } = client;
+  const { isSubscriber, version, isImporter, services } = client;
   // As with Redis, an importer has received all earlier changes when it gets the reply.
   if (isImporter && client.tracker !== undefined) {
     return services.tracking.caughtUp().then(() => pong);
   }
   const error = services.readiness.error(client.kind, client.readsReplicas);
   if (error !== undefined) return error;
-  const isSubscribed = Object.values(followed).some(({ size }) => size > 0);
-  if (isSubscribed && version === 2) return ["pong", args[1] ?? ""];
+  if (isSubscriber && version === 2) return ["pong", args[1] ?? ""];
   return args[1] ?? pong;
 }
 
