@@ -7,7 +7,7 @@ export const operatorNamespaces = ["op-a", "op-b", "op-c"];
 /** An operator's command. `mark` is a number that only this change uses. */
 export type AdminAction =
   | { readonly f: "create"; readonly name: string; readonly mark: number }
-  /** `expectVersion` 0 = any version. */
+  /** An `expectVersion` of 0 matches any version. */
   | {
       readonly f: "set";
       readonly name: string;
@@ -40,7 +40,7 @@ export type AdminOperation = {
   code: string;
   /** The response of each attempt that succeeded, even after another had succeeded. */
   readonly replies: { readonly index: number; readonly value: number }[];
-  /** read: the result; undefined = no such namespace. */
+  /** The result of a read; undefined if the namespace does not exist. */
   seen: SeenNamespace | undefined;
   attempts: number;
 };

@@ -11,15 +11,15 @@ export class HistoryFileError extends Error {
 
 type LineType = "invoke" | "ok" | "fail" | "info";
 
-/** The first six fields are always there. */
+/** The first six fields are always present. */
 type Line = {
   /** Has one operation at a time. A client continues as a new process after an `info`. */
   readonly process: number;
   readonly type: LineType;
   readonly f: string;
-  /** `null` if it concerns a whole namespace. */
+  /** `null` if the operation applies to an entire namespace. */
   readonly key: string | null;
-  /** cas: `[from, to]`. increment: the delta, when ok the sum. Absent: `null`. */
+  /** `[from, to]` for cas; for increment, the delta, or the sum on success; `null` if absent. */
   readonly value: unknown;
   /** Milliseconds since the run began. */
   readonly time: number;
@@ -316,7 +316,7 @@ function responseOf({ f }: Action, line: Record<string, unknown>): Result {
   const shows = (f === "get" || f === "increment") && value !== null && value !== undefined;
   const conditional = f === "add" || f === "cas";
   return {
-    // Files of other tools have no versions: NaN compares with nothing.
+    // Files from other tools have no versions. Every comparison with NaN is false.
     version: numberOr(line["version"], Number.NaN),
     sequence: numberOr(line["sequence"], Number.NaN),
     shard: numberOr(line["shard"], 0),

@@ -16,7 +16,7 @@ export type LoadRead = {
   readonly invokedAt: number;
   readonly endedAt: number;
   readonly status: string;
-  /** The row in the response; undefined = none. */
+  /** The row in the response, if any. */
   readonly row: number | undefined;
   /** The stamp of the lease that came with it. */
   readonly lease: number | undefined;
@@ -34,7 +34,7 @@ export type LoadFill = {
 
 /** A changed row, whose key was invalidated afterwards. */
 export type RowChange = {
-  /** undefined = all keys. */
+  /** Undefined if all keys changed. */
   readonly key: string | undefined;
   readonly changedAt: number;
   /** When the invalidation was acknowledged; infinite while that is unknown. */
@@ -58,7 +58,7 @@ export class LoadHistory {
   readonly changes: RowChange[] = [];
   readonly #rows = new Map<string, number>();
 
-  /** The origin's present row of a key. */
+  /** The origin's current row of a key. */
   row(key: string): number {
     return this.#rows.get(key) ?? 1;
   }

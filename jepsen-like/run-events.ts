@@ -8,7 +8,7 @@ export type FaultEvent = {
   /** The affected nodes, links or shards, as text. */
   readonly whom: string;
   readonly at: number;
-  /** `null`: until the run's end. */
+  /** Null if it lasted until the end of the run. */
   until: number | null;
 };
 
@@ -20,9 +20,9 @@ export type EpochEvent = {
   /** First and last slot. */
   readonly slots: readonly [number, number];
   readonly epoch: number;
-  /** The node; empty = no primary. */
+  /** The primary's node id; empty if there is none. */
   readonly primary: string;
-  /** The cause: `failover`, `hand-over`, `cold-start` (begun empty), … */
+  /** The cause: `failover`, `hand-over`, `cold-start` (started empty), … */
   readonly how: string;
 };
 

@@ -16,7 +16,7 @@ import { workloadNamespaces } from "../scenarios/workload.js";
 import { readRun, writeText } from "./files.js";
 import type { Options } from "./options.js";
 
-/** The exit code is 1 if something is wrong with the history. */
+/** The exit code is 1 if the history violates a guarantee. */
 export function checkCommand({ file, json, report: page }: Options): number {
   const { history, events } = readRun(file);
   const failure = judge(history, events);

@@ -18,7 +18,7 @@ export type RecordedRun = {
   readonly events: readonly RunEvent[];
 };
 
-/** Writes a history and, next to it, the events of its world. */
+/** Writes a history and, next to it, the run's events. */
 export function writeRun(path: string, { history, events }: RecordedRun): void {
   writeText(path, historyText(history, impliedIn(history, events, linearizableNamespaces)));
   writeText(eventsPathOf(path), eventsText(events));

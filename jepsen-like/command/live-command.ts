@@ -8,7 +8,7 @@ import { makeFolderOf, readRun, writeText } from "./files.js";
 import type { Options } from "./options.js";
 import { countsText, faultLines, guaranteeLines, quantilesText, verdictLines } from "./print.js";
 
-/** The exit code is 1 if something is wrong with the cluster or with the run itself. */
+/** The exit code is 1 if a check or the harness fails. */
 export async function liveCommand(options: Options, scenario: string): Promise<number> {
   const { firstSeed: seed, minutes = 1, basePort, report: page, json, trace } = options;
   const kept = page === undefined ? undefined : `.test-results/chaos/live-${seed}.jsonl`;

@@ -31,7 +31,7 @@ export async function mutantCommand(options: Options): Promise<number> {
   return code ?? 130;
 }
 
-/** @throws {UsageError} when there is none, or no simulated run detects it */
+/** @throws {UsageError} when the mutant is unknown, or no simulated run detects it */
 function scenarioMutant(asked: string): ScenarioMutant {
   const match = catalogue.find(({ name, at }) => asked === name || asked === at);
   if (match === undefined) {

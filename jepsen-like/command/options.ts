@@ -52,7 +52,7 @@ export type Options = {
   readonly basePort: number;
   readonly history: string | undefined;
   readonly report: string | undefined;
-  /** A mutant or a marker; empty = none. */
+  /** The name of a mutant or marker; empty if none was given. */
   readonly mutant: string;
   /** The file of `--check` or `--plan`. */
   readonly file: string;

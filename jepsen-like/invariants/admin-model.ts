@@ -13,9 +13,7 @@ import {
 import { checkLinearizable, type Model, type Timed } from "./linearizability.js";
 import { countCheck, demand, Violation } from "./violation.js";
 
-/**
- * Version 0 = it does not exist. A version that no response contained is named after its request.
- */
+/** Version 0 means absent. A version that appears in no response is named after its request. */
 type NamespaceState = Omit<SeenNamespace, "version"> & { readonly version: number | string };
 
 /** An event for a namespace's model: an operation, or the final state. */
@@ -23,7 +21,7 @@ type NamespaceEvent = AdminOperation | { readonly atEnd: SeenNamespace | undefin
 
 const absent: NamespaceState = { version: 0, generation: 0, mark: 0 };
 
-/** One namespace under create, set, flush, drop. Reads may be old, so they are left out. */
+/** Models one namespace under create, set, flush and drop. Reads may be stale and are ignored. */
 const namespaceModel: Model<NamespaceState, NamespaceEvent> = {
   initial: absent,
   text: (state) => JSON.stringify(state),
@@ -72,7 +70,7 @@ function atEnd(state: NamespaceState, seen: SeenNamespace | undefined): Namespac
 /** The final control state, as far as operators can change it. */
 export type AdminEnd = {
   namespace(name: string): SeenNamespace | undefined;
-  /** Handovers that are remembered, by id. */
+  /** The retained handover records, by id. */
   readonly handOvers: ReadonlyMap<number, Pick<HandOverRecord, "shard" | "phase">>;
 };
 
@@ -91,7 +89,7 @@ export function checkAdminHistory(history: AdminHistory, end: AdminEnd): void {
   for (const [name, operations] of names) checkNamespace(operations, end.namespace(name));
 }
 
-/** If an operator was told that a handover is done, it was done, and to the requested shard. */
+/** A handover that was reported as done must have completed, for the requested shard. */
 function checkHandOver(operation: AdminOperation, { handOvers }: AdminEnd): void {
   const { action, replies } = operation;
   if (action.f !== "hand-over") return;

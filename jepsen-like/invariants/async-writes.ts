@@ -13,7 +13,7 @@ import { countCheck, demand, Violation } from "./violation.js";
 
 /** The relevant fields of a loss record. */
 export type Loss = Pick<LossRecord, "shard" | "toEpoch" | "keptThrough"> & {
-  /** The shard's slots then. Without them, ids never change their slots. */
+  /** The shard's slots at the time. If absent, the slots of a shard id never change. */
   readonly slots?: SlotRange | undefined;
   /** Namespaces that lost nothing. */
   readonly kept?: readonly string[];
@@ -108,7 +108,7 @@ const unknownState = "?";
 /**
  * Checks one key epoch by epoch. Its state at the beginning of an epoch is unknown; operations that
  * ended in another epoch, or of unknown outcome, may have taken effect in this one. For each
- * earlier loss the key may be dropped once: a deposed primary returned and named it.
+ * earlier loss the key may be dropped once: a deposed primary returned and reported it as lost.
  * @param stoodStillMs how long an attempt may have waited at a process that paused
  */
 export function checkEpochs(

@@ -34,7 +34,7 @@ export class ConfigWatch {
     // Dropped, or created again: the name now belongs to another namespace.
     if (committed === undefined || running === undefined || running.id !== committed.id) return;
     if (committed.effectiveVersion < committed.version) this.#repliesUnderChange++;
-    // A process that paused after it checked its lease may answer late: that is unavoidable.
+    // A process that paused after it checked its lease may respond late: that is unavoidable.
     if (node.process.stoodStill) return;
     demand(running.version >= committed.effectiveVersion, "I17", () => {
       const runs = `${request.namespace} at version ${running.version}`;

@@ -11,7 +11,7 @@ import type { RunningNode, SimNode } from "../world/sim/sim-node.js";
 import { countCheck, demand, type InvariantName, Violation } from "./violation.js";
 
 export class ControlWatch {
-  /** The last state that each node's present process applied. */
+  /** The last state that each node's current process applied. */
   readonly #seen = new Map<NodeId, { readonly boots: number; readonly state: ControlState }>();
   readonly #hashes = new Map<number, number>();
   #newest: ControlState = initialControlState;
@@ -55,7 +55,7 @@ export class ControlWatch {
     this.#note(state);
   }
 
-  /** A release that cannot read an entry would skip it and compute another state. */
+  /** A release that cannot read an entry would skip it and compute a different state. */
   #requireSupportedVersion({ id, running }: SimNode): void {
     const spoken = running?.driver.options.ports.transport.factsOf(id)?.versions;
     const version = running?.driver.state.clusterVersion ?? 0;

@@ -5,7 +5,7 @@
 import { type Operation, operationText } from "../history.js";
 import { demand } from "./violation.js";
 
-/** A moment at which the sum of requested or acknowledged increments grew. */
+/** A point at which the sum of requested or acknowledged increments grew. */
 type Growth = { readonly at: number; readonly sum: number };
 
 /**

@@ -17,7 +17,7 @@ export type CutOff = {
   readonly probes: readonly number[];
 };
 
-/** The results of the probes' operations that began after a lease was over. */
+/** The results of the probes' operations that began after a lease had expired. */
 export type CutOffCounts = { readonly answered: number; readonly refused: number };
 
 /** Tolerances for clock drift, and for the delay in recording the start of the partition. */
@@ -25,7 +25,8 @@ const drift = 1.02;
 const noticedMs = 50;
 
 /**
- * Checks every operation that began after the lease of a cut-off primary was definitely over.
+ * Checks every operation that began after the lease of a partitioned primary had definitely
+ * expired.
  * @returns how many such operations there were: a run without any proves nothing
  */
 export function checkCutOff(history: History, cutOffs: readonly CutOff[]): CutOffCounts {

@@ -64,7 +64,7 @@ export const guarantees: Readonly<Record<InvariantName, string>> = {
   I55: "a client leaves only an unavailable cluster, and returns behind a barrier",
 };
 
-/** undefined if the name is that of an error or of the harness. */
+/** Returns undefined for a name that is not an invariant, such as an error or the harness. */
 export function guaranteeOf(name: string): string | undefined {
   return guarantees[name as InvariantName];
 }

@@ -1,6 +1,5 @@
-// All checks of a whole history: linearizability, bounds of counters, lost and duplicate members,
-// losses of asynchronous writes, order of versions, expiry, invalidations, and values that nobody
-// wrote.
+// Runs all history checkers: linearizability, counter bounds, lost and duplicate set members, lost
+// asynchronous writes, version order, expiry, invalidations, and phantom values.
 
 import { type History, type Operation, operationText } from "../history.js";
 import { checkAsyncLosses, checkEpochs, type Loss } from "./async-writes.js";
@@ -24,20 +23,20 @@ export type CheckedNamespace = {
   readonly insync: boolean;
 };
 
-/** Events of shards that clients cannot see. */
+/** Shard events that are invisible to clients. */
 export type WorldFacts = {
   /** True times at which the shard of a key started empty. */
   coldStarts(namespace: string, key: string): readonly number[];
   /** How long clocks may have stopped or messages been delayed, in true milliseconds. */
   readonly clockSlackMs: number;
-  /** How far the time of shards may have jumped, in either direction. */
+  /** How far shard clocks may have jumped, in either direction. */
   readonly shiftedMs?: number;
   /**
-   * How long the network held messages back. A shard's time is that of its primary's last message:
-   * if this one comes late and the primary is lost, items live longer by as much.
+   * How long the network delayed messages. Shard time follows the primary's last message, so if
+   * that is delayed and the primary is lost, items expire that much later.
    */
   readonly heldMs?: number;
-  /** The losses of failovers; undefined = unknown, and asynchronous losses are not checked. */
+  /** The failover loss records. If undefined, asynchronous losses are not checked. */
   readonly losses?: readonly Loss[];
 };
 

@@ -13,7 +13,7 @@ import { workedMs } from "../worked-time.js";
 
 export type Model<State, Op> = {
   readonly initial: State;
-  /** The state after the operation; undefined = its result is impossible in this state. */
+  /** The state after the operation; undefined if its result is impossible in this state. */
   step(state: State, operation: Op): State | undefined;
   /** A canonical encoding of the state, for comparison. */
   text(state: State): string;
@@ -25,7 +25,7 @@ export type Model<State, Op> = {
   name(operation: Op): string;
 };
 
-/** An operation with its times; `endedAt` infinite = it may take effect at any time, or never. */
+/** An operation with its times. If `endedAt` is infinite, it may take effect later or never. */
 export type Timed<Op> = {
   readonly operation: Op;
   readonly invokedAt: number;
@@ -263,13 +263,13 @@ class Search<State, Op> {
   }
 }
 
-/** Numbers for sets of operations of unknown outcome, independent of the order of taking them. */
+/** Assigns ids to sets of indeterminate operations, regardless of insertion order. */
 class TakenSets {
   readonly #byName = new Map<string, number>([["", 0]]);
   readonly #members: (readonly number[])[] = [[]];
   readonly #larger = new Map<string, number>();
 
-  /** The set with one more of a kind. */
+  /** Returns the id of `set` extended by one operation of `kind`. */
   with(set: number, kind: number): number {
     const step = `${set}+${kind}`;
     const cached = this.#larger.get(step);
@@ -315,7 +315,7 @@ function listOf<Op>(history: readonly Timed<Op>[]): Entry<Op> {
     const end = { index, at: timed.endedAt, timed, end: undefined, ...loose };
     entries.push({ index, at: timed.invokedAt, timed, end, ...loose }, end);
   });
-  // At equal times a begin comes first: the two operations overlap.
+  // At equal times an invocation comes first: the two operations overlap.
   entries.sort((a, b) => a.at - b.at || Number(a.end === undefined) - Number(b.end === undefined));
   const timed = {} as Timed<Op>;
   const head: Entry<Op> = { index: -1, at: 0, timed, end: undefined, ...loose };

@@ -62,7 +62,7 @@ export class MapStreams {
     return this.#deltas;
   }
 
-  /** A client opens a stream; returns its number. */
+  /** Records that a client opened a stream, and returns the stream's number. */
   opened(client: number, node: string): number {
     return this.#streams.push({ name: `client ${client} at ${node}`, version: 0, messages: 0 }) - 1;
   }

@@ -10,7 +10,7 @@ import { demand } from "./violation.js";
 export type MemberFacts = {
   /** When the member's shard started empty. */
   readonly coldStarts: readonly number[];
-  /** Undefined if no loss is excused: the namespace is in-sync. */
+  /** Undefined if no loss is allowed, because the namespace is in-sync. */
   readonly losses: readonly Loss[] | undefined;
 };
 

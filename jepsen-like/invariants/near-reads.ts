@@ -6,7 +6,7 @@ import { type History, type Operation, operationText } from "../history.js";
 import { isKilled } from "./invalidations.js";
 import { demand } from "./violation.js";
 
-/** A response that a near cache gave without asking a node. */
+/** A read that a near cache served without contacting a node. */
 export type NearAnswer = {
   readonly client: number;
   readonly namespace: string;

@@ -4,10 +4,10 @@
 import type { Action, Operation, Result } from "../history.js";
 import type { Model, Timed } from "./linearizability.js";
 
-/** The relevant fields of an operation, or of an event that the world caused. */
+/** The relevant fields of an operation, or of an event caused by a fault. */
 export type KeyEvent = Pick<Operation, "action" | "answer" | "ending">;
 
-/** The text of the value, empty = absent. Every value is written once and never empty. */
+/** The value as text; empty if absent. Written values are unique and never empty. */
 type RegisterState = string;
 
 const absent = "";
@@ -97,7 +97,7 @@ function conditional(
 /** After this time an operation may have been sent twice without the client's knowledge. */
 const repeatedAfterMs = 550;
 
-/** A client gives up an operation after this time; its last attempt may last as long. */
+/** A client abandons an operation after this time; its last attempt may last as long. */
 const operationMsMax = 4000;
 
 /**

@@ -18,9 +18,9 @@ export type ObservedNode = {
 export class GroupChecker {
   readonly #leaders = new Map<Term, NodeId>();
   readonly #base: number;
-  /** Invariant: holds entry base + i + 1 of the one committed log at i. */
+  /** Index i holds entry base + i + 1 of the committed log. */
   readonly #committed: LogEntry[] = [];
-  /** The term of the node that first showed each as committed; at least that of the commit. */
+  /** For each entry, the term of the first node seen to commit it (at least the commit's term). */
   readonly #committedIn: Term[] = [];
   readonly #seen = new Map<NodeId, { term: Term; commitIndex: LogIndex; leaderOf: Term | 0 }>();
 
@@ -29,7 +29,7 @@ export class GroupChecker {
     this.#base = base;
   }
 
-  /** The committed entries, from the very first on. */
+  /** All committed entries after the base index. */
   get committed(): readonly LogEntry[] {
     return this.#committed;
   }
@@ -56,7 +56,7 @@ export class GroupChecker {
     this.#seen.set(id, { term, commitIndex, leaderOf });
   }
 
-  /** I2 over the whole logs of two nodes, entry by entry. For the end of a run. */
+  /** Checks I2 over the full logs of two nodes. Intended for the end of a run. */
   checkLogs(a: ObservedNode, b: ObservedNode): void {
     const from = Math.max(a.status().purgedIndex, b.status().purgedIndex) + 1;
     let common = false;

@@ -12,7 +12,7 @@ export type LedgerRecord = {
   readonly sequence: number;
   readonly hash: number;
   readonly kind: DataRecord["kind"];
-  /** Namespace and key in one text; empty if it names no key. */
+  /** `namespace/key`; empty if the record has no key. */
   readonly name: string;
   /** `clientId/requestSeq`; empty without an identity. */
   readonly identity: string;
@@ -34,17 +34,17 @@ export type EpochStart = {
   readonly beginning: "kept" | "cold";
   /**
    * The last epoch up to this one that began with an empty log, even if its primary died before it
-   * began; 0 = none. It discarded everything older.
+   * began; 0 if none. It discarded everything older.
    */
   readonly coldAt: number;
   /**
-   * The last epoch up to this one in which a read replica was promoted; 0 = none. It discarded
+   * The last epoch up to this one in which a read replica was promoted; 0 if none. It discarded
    * records that only the replicas of the lost region had.
    */
   readonly staleAt?: number;
-  /** The last sequence of its replica before. */
+  /** The last sequence in its replica when the epoch began. */
   readonly inherited: number;
-  /** The last epoch in its replica's lineage; those in between left no trace. 0 = it was empty. */
+  /** The previous epoch in its replica's lineage; 0 if the replica was empty. */
   readonly parent: number;
 };
 
@@ -59,7 +59,7 @@ type ShardLedger = {
   readonly epochs: EpochStart[];
   /** Epochs that began only after a later one: without a lease, but replicas may follow. */
   readonly lateEpochs: EpochStart[];
-  /** Identity → sequence of the valid record. */
+  /** Maps a request identity to the sequence of its valid record. */
   readonly identities: Map<string, number>;
 };
 
@@ -68,7 +68,7 @@ export class RecordLedger {
   /** By id, the oldest first. */
   readonly #shards = new Map<number, ShardLedger[]>();
 
-  /** A replica applies a record, possibly again. `hash` = the record's fingerprint. */
+  /** Records that a replica applied a record, possibly again. `hash` is its fingerprint. */
   applied(life: ShardLife, sequence: number, record: DataRecord, hash: number): void {
     const ledger = this.#of(life);
     const { id: shard } = lifeOf(life);
@@ -110,7 +110,7 @@ export class RecordLedger {
     });
   }
 
-  /** A primary logs the first record of its epoch. */
+  /** Called when a primary logs the first record of its epoch. */
   epochBegan(start: EpochStart): void {
     const { shard, idSince, epoch, ordinal } = start;
     const ledger = this.#of({ id: shard, idSince });
@@ -201,7 +201,7 @@ export class RecordLedger {
     return ledger.epochs.findLast((start) => start.ordinal <= ordinal)?.epoch ?? 0;
   }
 
-  /** The first later epoch that discarded a sequence; 0 = none. */
+  /** The first later epoch that discarded a sequence; 0 if none. */
   #supersededBy(ledger: ShardLedger, sequence: number): number {
     const ordinal = ordinalOf(sequence as never);
     const later = ledger.epochs.find(
@@ -248,7 +248,7 @@ function lifeOf(life: ShardLife): { readonly id: number; readonly idSince: numbe
   return { id: life.id, idSince: life.idSince ?? 0 };
 }
 
-/** The replica of a new primary: the last sequence of each epoch in its lineage. */
+/** The last sequence of each epoch in the lineage of a new primary's replica, by ordinal. */
 function boundsOf(epochs: readonly EpochStart[], start: EpochStart): Map<number, number> {
   const bounds = new Map<number, number>();
   let child: EpochStart | undefined = start;

@@ -16,7 +16,7 @@ export type RedisAction =
 /** A transaction. */
 export type RedisOperation = {
   readonly actions: readonly RedisAction[];
-  /** The numbers in each action's reply; undefined = its outcome is unknown. */
+  /** The numbers in each action's reply; undefined if the outcome is unknown. */
   readonly replies: readonly string[] | undefined;
 };
 
@@ -27,7 +27,7 @@ type State = {
   readonly pending: number;
 };
 
-/** The entries that one read of the consumer group asks for. */
+/** The COUNT of each consumer group read. */
 export const groupReadCount = 2;
 
 function apply(state: State, action: RedisAction): [next: State, reply: readonly unknown[]] {
@@ -75,7 +75,7 @@ function apply(state: State, action: RedisAction): [next: State, reply: readonly
 const model: Model<State, RedisOperation> = {
   initial: { list: [], sorted: [], unread: [], pending: 0 },
   step(before, { actions, replies }) {
-    // It undoes the whole transaction, so there is never a reply.
+    // A rejected command undoes the whole transaction, so there is never a reply.
     if (actions.some(({ f }) => f === "rejected"))
       return replies === undefined ? before : undefined;
     let state = before;

@@ -89,7 +89,7 @@ export class ReplyWatch {
     const { shard, epoch } = reply.fence;
     const { newest } = this.#control;
     const { state } = answering.driver;
-    // `newest` does not include what the answering node applied in this very step.
+    // `newest` does not include what the responding node applied in this step.
     const record = (state.appliedIndex > newest.appliedIndex ? state : newest).shards[shard];
     // In a newer epoch the committed set belongs to another primary; I10 covers that.
     if (record === undefined || record.epoch !== epoch) return;
@@ -106,14 +106,14 @@ export class ReplyWatch {
     }
   }
 
-  /** I7, I8 and I13, if the answering node is the primary itself. */
+  /** Checks I7, I8 and I13 if the responding node is the primary itself. */
   #checkPrimary(node: RunningNode, reply: DataReply): void {
     const { shard, epoch } = reply.fence;
     const replica = node.driver.shard(shard);
     const record: Shard | undefined = replica?.record;
     if (replica === undefined || record?.primary?.node !== node.driver.self) return;
     if (replica.replica.epoch() !== epoch) return;
-    // A process that paused after it checked its lease may answer late: that is unavoidable.
+    // A process that paused after it checked its lease may respond late: that is unavoidable.
     const late = node.process.stoodStill;
     demand(late || node.process.observe(() => replica.hasLease()), "I7", () => {
       return `${node.driver.self} answers for shard ${shard} at epoch ${epoch} without a lease`;
@@ -126,7 +126,7 @@ export class ReplyWatch {
   }
 }
 
-/** The record of a mutation's reply; 0 if it had no effect. */
+/** The sequence of the record that a mutation wrote; 0 if it had no effect. */
 function writtenSequence(reply: DataReply): number {
   switch (reply.kind) {
     case "get":

@@ -7,7 +7,7 @@ import type { NodeId, ShardId } from "../../src/model/ids.js";
 import type { RunningNode, SimNode } from "../world/sim/sim-node.js";
 import { demand } from "./violation.js";
 
-/** The shards that a process served when it was last asked, with their epochs. */
+/** The shards that a process served when it was last checked, with their epochs. */
 type ServedEpochs = Map<ShardId, number>;
 
 export class ServingWatch {

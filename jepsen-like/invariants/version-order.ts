@@ -4,7 +4,7 @@
 import type { Operation } from "../history.js";
 import { operationText } from "../history.js";
 
-/** A response that is too early, too late, or too old. */
+/** A response whose version contradicts real-time order. */
 export type OrderViolation = { readonly message: string };
 
 type Effect = {
@@ -60,7 +60,7 @@ function checkGroup(effects: readonly Effect[]): OrderViolation | undefined {
   return undefined;
 }
 
-/** The order of the key's versions that an ok operation proves; undefined = none. */
+/** The version that a successful operation read or wrote, if any. */
 function effectOf(operation: Operation): Effect | undefined {
   const { action, answer, ending, linearizable } = operation;
   if (ending !== "ok" || answer === undefined) return undefined;

@@ -1,4 +1,4 @@
-// A broken invariant of the protocol, found by a checker of the suite.
+// The error for a violated protocol invariant, and counters of the checks that ran.
 
 /** The rules of the checkers in protocols/checkers. */
 export type ProtocolRule =

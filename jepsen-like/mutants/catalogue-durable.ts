@@ -222,7 +222,7 @@ export const durableMutants: readonly Mutant[] = [
   },
   {
     name: "closed-replica-read",
-    rule: "§21 the replicas of a closed shard answer no reads",
+    rule: "§21 the replicas of a closed shard serve no reads",
     at: "closed-replica-is-silent",
     change: dropped,
     scenarios: ["durable-closed-until-its-member-returns"],

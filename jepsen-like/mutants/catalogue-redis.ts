@@ -6,7 +6,7 @@ import type { Mutant } from "./mutant.js";
 export const redisMutants: readonly Mutant[] = [
   {
     name: "long-step-commits-stale-reads",
-    rule: "§16 a long operation commits only if what it has read is unchanged",
+    rule: "§16 a long operation commits only if its read set is unchanged",
     at: "long-step-validates-reads",
     change: dropped,
     scenarios: ["long-step-validated"],
@@ -229,7 +229,7 @@ export const redisMutants: readonly Mutant[] = [
   },
   {
     name: "item-forgets-its-pages",
-    rule: "§18 whoever changes pages also writes their item with them",
+    rule: "§18 changed pages are written together with their item",
     at: "pages-are-written-with-their-item",
     change: replaced(", pages: trees.pages", ""),
     scenarios: ["redis-through-changes"],

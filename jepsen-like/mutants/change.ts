@@ -34,7 +34,8 @@ export function valued(text: string): Change {
 
 /**
  * Removes operands of the marked code's only chain of `&&`, `||` and `??`. They are counted from 1
- * in reading order, through parentheses; `of` is their number, so that a new one is noticed.
+ * in reading order, through parentheses; `of` is the expected count, which detects an added
+ * operand.
  */
 export function without(operands: number | readonly number[], { of }: { of: number }): Change {
   return { kind: "without", operands: [operands].flat(), of };
@@ -102,7 +103,7 @@ function editOf(source: ts.SourceFile, node: ts.Node, change: Change): Edit {
   }
 }
 
-/** Leaves an empty statement, since it may be the only one of an `if`. */
+/** A dropped statement becomes an empty one, since it may be the body of an `if`. */
 function dropOf(source: ts.SourceFile, node: ts.Node): Edit {
   const start = node.getStart(source);
   if (ts.isStatement(node)) return { start, end: node.end, text: ";" };

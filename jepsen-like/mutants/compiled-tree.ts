@@ -40,7 +40,7 @@ export class CompiledTree {
 
   /**
    * Makes a copy in which one file is replaced.
-   * @throws {Error} when nothing that runs here imports it
+   * @throws {Error} when the scenario runner does not import the file
    */
   mutated({ path, text }: MutatedFile): string {
     const file = path.replace(/\.ts$/, ".js");

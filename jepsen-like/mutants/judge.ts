@@ -11,7 +11,7 @@ export type Trial = { readonly scenario: string; readonly seed: number };
 
 /** The result of a list of trials. */
 export type Verdict = {
-  /** Trials run until the first kill, or all. */
+  /** The number of trials up to the first kill; all of them if the mutant survived. */
   readonly runs: number;
   /** The trial that failed; undefined when none did. */
   readonly killer: (Trial & { readonly by: string; readonly message: string }) | undefined;

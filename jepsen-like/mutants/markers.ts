@@ -29,7 +29,7 @@ export function markersOf(source: ts.SourceFile): Marker[] {
   return markers;
 }
 
-/** Where the comments above a node may begin; for an `else` that is before the word itself. */
+/** Where the comments above a node may begin; for an `else` that is before the keyword. */
 function triviaOf(node: ts.Node): number {
   const { parent } = node;
   const isElse = ts.isIfStatement(parent) && parent.elseStatement === node;

@@ -17,9 +17,9 @@ export type Killed = {
   readonly killed: boolean;
   /** The number of runs until the kill, or in total if the mutant survived. */
   readonly seeds: number;
-  /** The invariant or checker that killed it; empty = none. */
+  /** The invariant or checker that killed it; empty if it survived. */
   readonly by: string;
-  /** The scenario and seed that killed it; empty = none. */
+  /** The scenario and seed that killed it; empty if it survived. */
   readonly where: string;
   /** The checker's message, or why there is no verdict. */
   readonly message: string;

@@ -11,7 +11,7 @@ export type TestRun = { readonly tests: readonly string[]; readonly file?: Mutat
 /** A test that failed; `by` is the name of its first error. */
 export type FailedTest = { readonly name: string; readonly by: string; readonly message: string };
 
-/** Only the first failure is reported: on a busy machine, a slow test must not hide the others. */
+/** Generous timeouts: only the first failure is reported, so a timeout would hide the real one. */
 const timeouts = { testTimeout: 120_000, hookTimeout: 120_000 };
 
 async function run({ tests, file }: TestRun): Promise<FailedTest[]> {
@@ -38,7 +38,7 @@ async function run({ tests, file }: TestRun): Promise<FailedTest[]> {
       failed.push({ name: test.fullName, by, message });
     }
   }
-  // A worker that did not start in time leaves no failed test, and must not pass for a clean run.
+  // A worker that did not start in time leaves no failed test, and must not count as a clean run.
   const passed = vitest.state.getTestModules().filter((module) => module.state() === "passed");
   if (failed.length === 0 && passed.length < tests.length) {
     const message = `only ${passed.length} of ${tests.length} files of tests ran to their end`;

@@ -28,8 +28,8 @@ export type PoolOptions = {
   /** Child processes; default: the number of cores. */
   readonly workers?: number;
   /**
-   * How long one seed may take before its process is ended, milliseconds; default 15 minutes, since
-   * long runs give way to other work on the machine.
+   * Milliseconds after which a seed's process is killed. The default is 15 minutes, since long runs
+   * yield the CPU to other work.
    */
   readonly seedMsMax?: number;
 };
@@ -38,16 +38,17 @@ const seedMsMaxDefault = 900_000;
 /** How long a new process may take to be ready for its first seed, in milliseconds. */
 const startMsMax = 60_000;
 const deadlineParts = 30;
-/** A seed makes much garbage, and every core runs a seed: extra collector threads only compete. */
+/** Seeds allocate heavily and occupy every core, so extra GC threads only add contention. */
 const engineOptions = ["--max-semi-space-size=32", "--single-threaded-gc"];
 /** How many jobs the fastest worker may be ahead of the slowest. */
 const aheadMax = 64;
 
 /**
  * Runs seeds of a scenario on all cores.
- * @param options `seeds` is asked for the next one when a worker is free, so a generator may end
- * the run at any time
- * @param receive is called once for every seed, in the order of `seeds`, whatever order they end in
+ * @param options `seeds` is consumed lazily as workers become free, so a generator may end the run
+ * at any time
+ * @param receive is called once for every seed, in the order of `seeds`, regardless of completion
+ * order
  * @throws when a process cannot be started
  */
 export function runSeeds(
@@ -123,7 +124,7 @@ function ask(child: ChildProcess, job: SeedJob, seedMsMax: number): Promise<Fini
 /** The next message of a process, or the reason why there will be none. */
 function answer(child: ChildProcess, msMax: number): Promise<FinishedJob | string> {
   return new Promise((resolve) => {
-    // In parts, so that time in which the whole run paused hardly counts.
+    // Count the timeout in ticks, so that a pause of the entire run uses up at most one.
     let partsLeft = deadlineParts;
     const timeout = setInterval(() => {
       if (--partsLeft === 0) finish(`did not end within ${msMax} ms`);
@@ -192,7 +193,7 @@ class OrderedQueue {
     return { index: this.#taken++, job: value };
   }
 
-  /** Takes the result of the job at a position. */
+  /** Stores a job's result and delivers all results that are now in order. */
   finish(index: number, report: FinishedJob): void {
     this.#early.set(index, report);
     for (;;) {

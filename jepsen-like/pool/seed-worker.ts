@@ -1,11 +1,11 @@
-// A child process of seed-pool.ts: runs one simulation after the other, and ends with its parent.
+// A child process of seed-pool.ts. Runs simulations sequentially and exits with its parent.
 
 import { takeCheckCounts } from "../invariants/violation.js";
 import { runScenario } from "../scenarios/run-scenario.js";
 import { runPlan } from "../scenarios/run-seed.js";
 import type { FinishedJob, SeedJob } from "./seed-pool.js";
 
-/** Refusals are errors, and frequent: only a failing seed is run again with stack traces. */
+/** Rejections create many errors, so stack traces are enabled only to rerun a failing seed. */
 const framesShown = 10;
 
 async function run(job: SeedJob): Promise<FinishedJob> {

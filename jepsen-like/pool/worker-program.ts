@@ -1,5 +1,5 @@
 // Bundles the programs of child processes into one plain JavaScript file each: they start and run
-// faster than TypeScript that is translated file by file.
+// faster than TypeScript that is transpiled file by file.
 
 import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { basename, isAbsolute, join } from "node:path";
@@ -7,18 +7,18 @@ import { fileURLToPath } from "node:url";
 import { build, type Plugin } from "esbuild";
 
 const source = fileURLToPath(new URL("./seed-worker.ts", import.meta.url));
-/** Packages are found from here, and this folder is never committed. */
+/** Inside node_modules, so that imports resolve and Git ignores the output. */
 const cache = fileURLToPath(new URL("../../node_modules/.cache/holdfast/", import.meta.url));
 
 let written: Promise<string> | undefined;
 
-/** The path of the pool's program, which exists as long as this process. */
+/** Returns the path of the worker bundle, which is deleted when this process exits. */
 export function workerProgram(): Promise<string> {
   written ??= optimizedProgram(source);
   return written;
 }
 
-/** Builds the program whose first file is `entry`; it exists as long as this process. */
+/** Bundles `entry` and returns the output path. The file is deleted when this process exits. */
 export async function builtProgram(
   entry: string,
   plugins: readonly Plugin[] = [],

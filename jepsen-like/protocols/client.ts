@@ -1,5 +1,6 @@
 // A client that records its calls. It never repeats a command that may have run, so every duplicate
-// in a history is the cluster's. After a disconnect, the next command opens a new connection.
+// in a history was caused by the cluster. After a disconnect, the next command opens a new
+// connection.
 
 import { type Call, errorOf, succeeded } from "./call.js";
 import {

@@ -1,5 +1,5 @@
-// What the workloads of one round share: clients, keys, values and pacing. A round has its own keys
-// and exactly one fault, so that each finding has one cause.
+// State shared by the workloads of one round: clients, keys, values and pacing. A round has its own
+// keys and exactly one fault, so that each finding has one cause.
 
 import type { Random } from "../../src/base/random.js";
 import { type Call, callText, succeeded } from "./call.js";
@@ -27,7 +27,7 @@ export type RoundOptions = {
   readonly valueBytesMax: number;
 };
 
-/** Starts its clients. The result makes the final reads and checks them, once the round stopped. */
+/** Starts clients. Returns a function that runs the final reads and checks after the round. */
 export type Workload = (round: Round) => Promise<(facts: RoundFacts) => Promise<Finding[]>>;
 
 /** A command kept failing although no fault was active. */
@@ -87,7 +87,7 @@ export class Round implements Disposable {
     return sized(this.#label(), Math.min(bytes, this.valueBytesMax));
   }
 
-  /** Those of the wanted protocols that reach the namespace in this world. */
+  /** The subset of `wanted` that can reach the namespace in this world. */
   protocols(namespace: Namespace, wanted = this.network.protocols): Protocol[] {
     const available = wanted.filter((protocol) => this.network.protocols.includes(protocol));
     return available.filter((protocol) => protocol !== "cluster" || namespace === "default");
@@ -124,7 +124,7 @@ export class Round implements Disposable {
     }
   }
 
-  /** Closed loop: runs one step after another until the round stops, with pauses up to this. */
+  /** Closed loop: runs one step after another until the round stops, pausing up to `pauseMs`. */
   repeat(pauseMs: number, step: (random: Random, turn: number) => Promise<void>): void {
     const random = this.random.fork();
     this.#track(async () => {

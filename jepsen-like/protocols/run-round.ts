@@ -28,11 +28,14 @@ import { watches } from "./workloads/watches.js";
 
 export type InjectedFault = Omit<RoundFacts, "damaged"> & { readonly demand?: Demand };
 
-/** What a round needs from its world besides connections. */
+/** The environment of a round, apart from connections. */
 export type RoundWorld = {
-  /** Resolves when the fault has ended and all replicas are back; undefined = not injected. */
+  /**
+   * Resolves when the fault has ended and all replicas are back, with undefined if it was not
+   * injected.
+   */
   readonly inject: () => Promise<InjectedFault | undefined>;
-  /** The result of `cachectl health`. Absent = it is not checked. */
+  /** The result of `cachectl health`. If absent, health is not checked. */
   readonly health?: () => Promise<Pick<HealthSample, "isHealthy" | "summary">>;
   readonly storageOf: (namespace: Namespace) => Storage;
   readonly workloads: readonly WorkloadName[];

@@ -25,7 +25,7 @@ export type ShownRun = {
 export type ShownOperation = {
   readonly id: number;
   readonly at: number;
-  /** `null`: it is unknown when or whether it took effect. */
+  /** Null if it is unknown when or whether it took effect. */
   readonly until: number | null;
   readonly ending: Operation["ending"];
   readonly text: string;
@@ -36,7 +36,7 @@ export type RunData = {
   readonly from: number;
   readonly to: number;
   readonly shards: readonly {
-    /** −1: operations that name no shard. */
+    /** −1 for operations without a shard. */
     readonly id: number;
     readonly keys: readonly {
       readonly name: string;
@@ -147,9 +147,9 @@ function shownOperation(operation: Operation): ShownOperation {
 export type FaultAvailability = {
   readonly name: string;
   readonly times: number;
-  /** From a call that had to wait to the next ok of its shard. */
+  /** The longest time from a blocked call to the next success on its shard. */
   readonly longestGapMs: number;
-  /** The same, if the ok came from an epoch that a failover began. */
+  /** The same, for the first success after each failover. */
   readonly failovers: Quantiles | undefined;
 };
 

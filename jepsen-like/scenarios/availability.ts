@@ -7,16 +7,16 @@ import { slotOf } from "../../src/model/slot.js";
 import type { Operation } from "../history.js";
 import type { SimCluster } from "../world/sim/sim-cluster.js";
 
-/** When a nemesis was active; `name` of the fault, in virtual milliseconds. */
+/** The interval in which a fault was active, in virtual milliseconds. */
 export type FaultSpan = { readonly name: string; readonly from: number; until: number };
 
 /** The results of one seed, or of many together; milliseconds. */
 export type SeedAvailability = {
-  /** Longest time from a call that had to wait to the next ok of its shard. */
+  /** The longest time from a blocked call to the next success on its shard. */
   readonly longestGapMs: number;
   /** The same, by the nemeses that were active when the gap began. */
   readonly longestGapMsByFault: Readonly<Record<string, number>>;
-  /** From the first call that had to wait to the first ok of the epoch that a failover began. */
+  /** The times from the first blocked call to the first success after a failover. */
   readonly failoverMs: readonly number[];
   /** Those during which one killed process was the only fault, with the default lease. */
   readonly crashFailoverMs: readonly number[];
@@ -100,7 +100,7 @@ export function addAvailability(a: SeedAvailability, b: SeedAvailability): SeedA
   };
 }
 
-/** `shard epoch` → which entry began the epoch. */
+/** Maps `shard epoch` to the kind of Raft entry that began the epoch. */
 function takeoverKinds(cluster: SimCluster): ReadonlyMap<string, string> {
   const kinds = new Map<string, string>();
   for (const { kind, index, shards } of cluster.control.newest.history) {
@@ -131,7 +131,7 @@ function byShard(cluster: SimCluster): ReadonlyMap<number, readonly Operation[]>
 }
 
 /**
- * A gap for the first ok of every epoch, and for every other ok that came after a wait.
+ * Returns the gap before each successful operation.
  * @param operations of one shard, in the order in which they began
  */
 export function gapsOf(operations: readonly Operation[]): Gap[] {
@@ -143,7 +143,7 @@ export function gapsOf(operations: readonly Operation[]): Gap[] {
   for (const ok of oks) {
     while ((operations[next]?.invokedAt ?? Number.POSITIVE_INFINITY) < before) next++;
     const first = operations[next]?.invokedAt ?? ok.invokedAt;
-    // An operation that began before the last ok has waited at least since then.
+    // An operation that began before the last success has waited at least since then.
     const from = Math.min(first, Math.max(before, ok.invokedAt));
     gaps.push({ from, ms: Math.max(0, ok.endedAt - from), epoch: ok.answer?.epoch ?? 0 });
     before = ok.endedAt;

@@ -3,7 +3,7 @@
 import type { Facts } from "../world/sim/facts.js";
 import type { SimCluster } from "../world/sim/sim-cluster.js";
 
-/** How often each event happened that the suite should provoke. */
+/** Counts of the events that the suite should provoke. */
 export type Coverage = {
   readonly failover: number;
   readonly coldStart: number;
@@ -49,7 +49,7 @@ export type Coverage = {
   readonly phasePause: number;
   readonly callBehindPause: number;
   readonly probeAnswer: number;
-  /** Commands of operators that ended ok, and requests that were answered more than once. */
+  /** Successful admin commands, and admin requests that got more than one response. */
   readonly adminDone: number;
   readonly adminRepeat: number;
   /** Replies while a change of their namespace was committed but not yet effective everywhere. */

@@ -22,7 +22,7 @@ export type RoundFacts = Tolerance & {
   readonly from: number;
   readonly until: number;
   readonly victims: readonly string[];
-  /** Namespaces that lost items, which only the loss checker judges. */
+  /** Namespaces that lost items. Only the loss checker examines them. */
   readonly damaged: ReadonlySet<Namespace>;
 };
 

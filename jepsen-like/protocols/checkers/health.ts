@@ -31,7 +31,7 @@ export function checkHealth(
     for (let at = sentAt - detectionMs; at < endedAt; at += intervalMs) starts.push(at);
     const failures = starts.map(failureFrom);
     if (!failures.every((call) => call !== undefined)) return [];
-    // What remains after a fault has ended may have another cause.
+    // Errors after the end of the fault may have a different cause.
     if (!isHealthy && (endedAt > until || cause.test(summary))) return [];
     const check = isHealthy ? "health/healthy-while-failing" : "health/cause-not-named";
     const message = `at ${(sentAt / 1000).toFixed(3)} cachectl health said "${summary}"`;

@@ -22,7 +22,7 @@ const keyCount = 64;
 /** Goodput is measured over this time at the end. */
 const measuredSeconds = 4;
 
-/** Stores the items. The result starts the demand, and returns its growing history. */
+/** Stores the items. Returns a function that starts the load and returns its growing history. */
 export async function prepareDemand(round: Round, options: DemandOptions): Promise<() => Demand> {
   const { protocol, node, command, bytesPerSecond, load, burstSeconds, seconds } = options;
   const keys = Array.from({ length: keyCount }, () => round.key("demand"));

@@ -10,7 +10,7 @@ import type { Stage } from "./stage.js";
 const waitMs = 10_000;
 const knobs = { nodes: 5, voters: 3, shards: 10 } as const;
 
-/** A non-voter that is not the primary of any shard that the scenario uses. */
+/** Returns a non-voter (node 4 or 5). */
 function guest(stage: Stage, number = 5): SimNode {
   return stage.node(number);
 }
@@ -44,7 +44,7 @@ function inSyncBut(stage: Stage, node: SimNode): number {
 
 const awaited: Directed = {
   name: "return-is-awaited",
-  rule: "§12 the copies of a node that ended as planned keep their places",
+  rule: "§12 a gracefully stopped node keeps its replica assignments",
   knobs,
   script(stage) {
     begin(stage);
@@ -54,22 +54,22 @@ const awaited: Directed = {
     leave(stage, node);
     // A new leader continues with the same wait.
     stage.runFor(waitMs / 2);
-    stage.demand(`${rolesOf(stage, node)}` === `${roles}`, "I22", "its places were given away");
+    stage.demand(`${rolesOf(stage, node)}` === `${roles}`, "I22", "replicas were reassigned");
     const { shards } = stage.cluster.control.newest;
     stage.demand(
       shards.every((shard) => replicasOf(shard).length === 2),
       "I22",
-      "copies were made although it comes back",
+      "replicas were rebuilt during the wait",
     );
     node.boot();
     stage.eventually("its copies in sync", () => stage.isWhole());
-    stage.demand(`${rolesOf(stage, node)}` === `${roles}`, "I22", "it came back to other places");
+    stage.demand(`${rolesOf(stage, node)}` === `${roles}`, "I22", "its assignments changed");
   },
 };
 
 const neverBack: Directed = {
   name: "return-is-awaited-briefly",
-  rule: "§12 the wait for a node ends, whoever leads meanwhile",
+  rule: "§12 the wait for a node expires, even across leader changes",
   knobs,
   script(stage) {
     begin(stage);
@@ -106,13 +106,13 @@ const fastClocks: Directed = {
     stage.resume(leader);
     stage.runFor(waitMs * 0.5);
     const isKept = rolesOf(stage, node).length === kept;
-    stage.demand(isKept, "I22", "copies of a node that comes back were given up");
+    stage.demand(isKept, "I22", "the replicas of an awaited node were dropped");
   },
 };
 
 const secondAbsence: Directed = {
   name: "return-is-not-awaited-by-one-copy",
-  rule: "§12 once a second node is away, no shard waits with one copy",
+  rule: "§12 once a second node is down, no shard waits with one replica",
   knobs,
   script(stage) {
     begin(stage);
@@ -129,7 +129,7 @@ const secondAbsence: Directed = {
 /** Two nodes with both replicas of a shard are stopped at the same time. */
 const closeStops: Directed = {
   name: "return-of-two-at-once",
-  rule: "§12 a copy on a node that ends is no other copy",
+  rule: "§12 a replica on a stopping node does not count as redundancy",
   knobs,
   script(stage) {
     begin(stage);
@@ -137,14 +137,14 @@ const closeStops: Directed = {
     const values = shards.map(({ id }) => stage.set(stage.keyIn(id)));
     const nodes = [guest(stage), guest(stage, 4)];
     for (const node of nodes) node.terminate();
-    stage.until("their end", () => nodes.every(({ running }) => running === undefined));
+    stage.until("their exit", () => nodes.every(({ running }) => running === undefined));
     for (const [id, value] of values.entries()) {
       stage.demand(stage.get(stage.keyIn(id)) === value, "I10", `shard ${id} has lost its value`);
     }
     stage.demand(
       stage.cluster.control.newest.losses.length === losses.length,
       "I20",
-      "a planned end lost something",
+      "a graceful shutdown lost data",
     );
   },
 };
@@ -152,7 +152,7 @@ const closeStops: Directed = {
 /** A whole cluster is stopped, and its machines start one after the other. */
 const stoppedTogether: Directed = {
   name: "return-of-all-one-by-one",
-  rule: "§12 no shard begins empty while a node that was stopped with a copy is awaited",
+  rule: "§12 no shard is reset while a stopped node with a replica is expected back",
   knobs,
   script(stage) {
     begin(stage);
@@ -164,7 +164,7 @@ const stoppedTogether: Directed = {
     const { shards, appliedIndex } = stage.cluster.control.newest;
     const values = shards.map(({ id }) => stage.set(stage.keyIn(id)));
     for (const node of stage.others()) node.terminate();
-    stage.until("the end of all", () => stage.others().every(({ running }) => !running));
+    stage.until("the shutdown", () => stage.others().every(({ running }) => !running));
     for (const node of stage.others(...late)) node.boot();
     stage.runFor(15_000);
     for (const node of late) node.boot();
@@ -174,7 +174,7 @@ const stoppedTogether: Directed = {
     }
     const { history } = stage.cluster.control.newest;
     const cold = history.filter(({ kind, index }) => kind === "cold-start" && index > appliedIndex);
-    stage.demand(cold.length === 0, "I31", "a shard began empty");
+    stage.demand(cold.length === 0, "I31", "a shard was reset");
   },
 };
 

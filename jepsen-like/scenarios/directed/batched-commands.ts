@@ -28,7 +28,7 @@ function run(stage: Stage, node: SimNode, command: string, identity?: RequestIde
   return executed.reply.kind === "step" ? repliesText(executed.reply.result) : "";
 }
 
-/** These scenarios have no Redis listener, which would do this. */
+/** Installs the batch executor, which the Redis listener would normally do. */
 function serveRuns(stage: Stage, node: SimNode): void {
   const { services, clock } = stage.running(node);
   const batch = services.fastPathFor("redis");

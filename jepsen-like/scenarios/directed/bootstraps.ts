@@ -30,14 +30,14 @@ const lostDisk: Directed = {
     stage.demand(stage.cluster.leader() === undefined, "I3", "an empty disk votes");
     loseDisk(stage, n2);
     stage.runFor(5000);
-    stage.demand(stage.cluster.leader() === undefined, "I3", "two empty disks found a cluster");
+    stage.demand(stage.cluster.leader() === undefined, "I3", "two empty disks have a leader");
     n1.boot();
     stage.runFor(5000);
-    stage.demand(clusterId(stage) === founded, "I3", "a second cluster was founded");
+    stage.demand(clusterId(stage) === founded, "I3", "a second cluster was bootstrapped");
   },
 };
 
-/** It comes back as a learner, whichever other nodes are there. */
+/** A voter that lost its disk rejoins as a learner. */
 const follows: Directed = {
   name: "founding-lost-disk-follows",
   rule: "§3 R10",
@@ -67,7 +67,7 @@ const wiped = (name: string, byName: boolean): Directed => ({
     stage.kill(n3);
     const others = stage.cluster.foundAnother([...stage.cluster.nodes.keys()], { byName });
     others.at(-1)?.boot();
-    // The nodes of the old cluster call that address all the time.
+    // The old cluster's nodes keep dialing that address.
     stage.runFor(1500);
     for (const node of others) node.boot();
     const ids = () => new Set(others.map(({ running }) => running?.driver.state.clusterId));
@@ -79,7 +79,7 @@ const wiped = (name: string, byName: boolean): Directed => ({
   },
 });
 
-/** All machines of a cluster were to be emptied for a new one, and one was forgotten. */
+/** All machines but one are wiped to form a new cluster. */
 const forgotten: Directed = {
   name: "founding-beside-an-old-machine",
   rule: "§3 R10",

@@ -18,8 +18,8 @@ function strict(stage: Stage): NamespaceRecord {
 }
 
 /**
- * A primary misses a change but still holds its lease: it answers under the old config, and the
- * change is effective only when it no longer can (I17).
+ * A primary misses a change but still holds its lease, so it serves under the old config. The
+ * change becomes effective only once that lease expires (I17).
  */
 function effectiveTooSoon(stage: Stage): void {
   const { shard, primary, leader } = castOf(stage);
@@ -70,14 +70,14 @@ function requestRepeated(stage: Stage): void {
   );
   const isSame =
     first?.ok === true && again?.ok === true && first.result.index === again.result.index;
-  stage.demand(isSame, "admin", "a repeated request is told what it came to");
+  stage.demand(isSame, "admin", "a repeated request must return the original result");
   const { generation } = strict(stage);
   stage.demand(generation === before + 1, "admin", `${generation - before} flushes of one request`);
 }
 
 /**
  * A namespace is created through one node and used at once through another that does not know it
- * yet. That node must not say that it does not exist, nor that it is effective.
+ * yet. That node must not report it as missing or as effective.
  */
 function createdElsewhere(stage: Stage): void {
   const { shard, primary, leader } = castOf(stage);
@@ -89,7 +89,7 @@ function createdElsewhere(stage: Stage): void {
   stage.assume(created, "the namespace is committed");
   const version = stage.cluster.control.newest.namespaces.get("fresh")?.version ?? 0;
   const { process, clock, admin, driver } = stage.running(primary);
-  stage.assume(!driver.state.namespaces.has("fresh"), "the primary has not heard of it");
+  stage.assume(!driver.state.namespaces.has("fresh"), "the primary has not applied it");
   let wasEffective: boolean | undefined;
   process.run("client", () => {
     const deadline = instant(clock.now() + 2000);
@@ -112,7 +112,7 @@ function createdElsewhere(stage: Stage): void {
   stage.demand(
     answerText(unknown) === "UNKNOWN_NAMESPACE",
     "admin",
-    "what there is not is refused",
+    "an unknown namespace must be rejected",
   );
 }
 
@@ -141,7 +141,7 @@ function bitFlips(stage: Stage): void {
   for (let i = 0; i < 12; i++) {
     stage.kill(node);
     const flipped = node.disk.flipBit();
-    stage.assume(flipped !== undefined, "there is a log that may rot");
+    stage.assume(flipped !== undefined, "there is a log to corrupt");
     node.boot();
     stage.runFor(20);
     stage.demand(node.running === undefined, "corruption", `it runs with ${flipped}`);

@@ -52,7 +52,9 @@ function responseOf({ answer }: Asking): CoordinationResponse | undefined {
   return reply?.kind === "step" ? decodeResponse(reply.result) : undefined;
 }
 
-/** Retries until there is a response. Returns the fencing token; 0 = the caller has no lock. */
+/**
+ * Retries until there is a response. Returns the fencing token, or 0 if the lock was not granted.
+ */
 function lock(
   stage: Stage,
   node: SimNode,
@@ -61,7 +63,7 @@ function lock(
   want: Want = "take",
 ): number {
   const answer = responseOf({ answer: call(stage, node, lockRequest(key, owner, want)) });
-  stage.assume(answer?.kind === "lock", `${owner} is answered about the lock`);
+  stage.assume(answer?.kind === "lock", `${owner} gets a lock response`);
   return answer?.kind === "lock" ? answer.fenceToken : 0;
 }
 
@@ -76,7 +78,7 @@ function passFence(stage: Stage, node: SimNode, key: string, before: number): nu
 
 const fences: Directed = {
   name: "locks-fences-grow",
-  rule: "§17 a fencing token is greater than all before it, also than those of lost records",
+  rule: "§17 a fencing token exceeds all earlier ones, including those of lost records",
   script(stage) {
     prepare(stage, forLocks);
     const cast = castOf(stage);
@@ -97,7 +99,7 @@ const fences: Directed = {
     stage.demand(
       !isHeard,
       "I11",
-      `${answerText(lost.answer)} told of a lock that no other copy has`,
+      `${answerText(lost.answer)} revealed an unreplicated lock`,
     );
     fence = passFence(stage, next, key, fence);
     comeBack(stage, cast, next);
@@ -107,7 +109,7 @@ const fences: Directed = {
 
 const kept: Directed = {
   name: "locks-outlive-primaries",
-  rule: "§17 a lock that was granted is held by nobody else within its time, whoever leads",
+  rule: "§17 a granted lock stays exclusive for its TTL, even across a failover",
   script(stage) {
     prepare(stage, forLocks);
     const { shard, primary } = castOf(stage);

@@ -13,7 +13,7 @@ function incarnation(stage: Stage, node: SimNode): number | undefined {
 function copied(name: string, of: "files" | "machine"): Directed {
   return {
     name,
-    rule: "§2 one process a name",
+    rule: "§2 one process per node id",
     script(stage) {
       for (const node of [stage.node(3), stage.leader()]) {
         const [before, { running }] = [incarnation(stage, node), node];
@@ -40,7 +40,7 @@ function cutEnd(stage: Stage, end: string, other: SimNode): void {
  */
 const behind: Directed = {
   name: "namesake-behind-another-node",
-  rule: "§2 one process a name",
+  rule: "§2 one process per node id",
   script(stage) {
     const leader = stage.leader();
     const [node, helper] = stage.others(leader) as [SimNode, SimNode];
@@ -61,7 +61,7 @@ const behind: Directed = {
  */
 const votes: Directed = {
   name: "namesake-does-not-vote",
-  rule: "§2 one process a name",
+  rule: "§2 one process per node id",
   script(stage) {
     const [n1, n2, n3] = [stage.node(1), stage.node(2), stage.node(3)];
     stage.cut([n1], [n2, n3], "refuse");

@@ -79,7 +79,7 @@ const awaited: Directed = {
       const answer = answerText(call(stage, interim, getRequest("key-0", mode, jobs)));
       stage.demand(answer === "NOT_ENOUGH_REPLICAS", "I44", `a closed shard answers ${answer}`);
     }
-    // As a backup would answer.
+    // Use the read path of a backup.
     const { driver, clock } = stage.running(interim);
     const get = { kind: "get", namespace: jobs, key: utf8("key-0"), readMode: "any" } as const;
     const local = driver.shard(stage.shard(0).id)?.readAny(get, clock.now());

@@ -19,7 +19,7 @@ const quietLeader = { nodes: 4, voters: 1, shards: 8 };
 
 const replaced: Directed = {
   name: "failover-replaced-primary",
-  rule: "§6.4 a fenced takeover answers nothing until the deposed lease is over",
+  rule: "§6.4 a fenced takeover serves nothing until the old primary's lease expires",
   script(stage) {
     const { shard, primary } = castOf(stage);
     settle(stage);
@@ -50,7 +50,7 @@ const ackAfterLease: Directed = {
 
 const duringHandOver: Directed = {
   name: "failover-during-hand-over",
-  rule: "§6 a failover ends the operation that was under way on the shard",
+  rule: "§6 a failover ends the operation that was in progress on the shard",
   script(stage) {
     const { shard, primary, backups } = castOf(stage);
     const [target] = backups;
@@ -67,7 +67,7 @@ const duringHandOver: Directed = {
 
 const losesAsync: Directed = {
   name: "failover-loses-async",
-  rule: "§6.6 what a failover loses is written down, and no more is said to be kept than was",
+  rule: "§6.6 a failover records its data loss and never overstates what survived",
   script(stage) {
     const { shard, primary } = castOf(stage);
     for (const to of stage.others(primary)) {
@@ -116,7 +116,7 @@ const awaitsReplicas: Directed = {
 
 const longestCopy: Directed = {
   name: "failover-longest-copy",
-  rule: "§6.2 the in-sync copy that has most follows",
+  rule: "§6.2 the in-sync replica with the highest sequence is promoted",
   knobs: quietLeader,
   script(stage) {
     const { shard, primary, backups } = castWithoutLeader(stage);
@@ -132,7 +132,7 @@ const longestCopy: Directed = {
     stage.kill(primary);
     successor(stage, shard, primary);
     const answer = stage.get(loose.key, loose);
-    stage.demand(answer === value, "I20", `a shorter copy followed: ${answer}, not ${value}`);
+    stage.demand(answer === value, "I20", `a lagging replica won: ${answer}, not ${value}`);
   },
 };
 

@@ -46,13 +46,13 @@ function invalidate(stage: Stage, at: SimNode, timeoutMs: number): Invalidated {
   const results = beginInvalidation(stage, at, timeoutMs);
   stage.eventually("an answer to an invalidation", () => results.length > 0, 2 * timeoutMs);
   const [first] = results;
-  if (first === undefined) throw new Error("unreachable: it was told");
+  if (first === undefined) throw new Error("unreachable: there is a result");
   return first;
 }
 
 const lateAnswers: Directed = {
   name: "fan-out-late-answers",
-  rule: "§9 parts not acked are indeterminate: whoever answers too late may have carried them out",
+  rule: "§9 unacknowledged parts are indeterminate, since they may have been applied",
   script(stage) {
     settle(stage);
     const leader = stage.leader();
@@ -70,13 +70,13 @@ const lateAnswers: Directed = {
     const results = invalidate(stage, leader, 800);
     for (const rule of late) rule.discard();
     const isDenied = !results.ok && results.error.outcome === "refused";
-    stage.demand(!isDenied, "I16", "an invalidation that took effect was told that it did not");
+    stage.demand(!isDenied, "I16", "an invalidation that took effect was reported as refused");
   },
 };
 
 const oneStuck: Directed = {
   name: "fan-out-one-stuck",
-  rule: "§9 fan-outs are told shard by shard: one that is stuck hides none of the others",
+  rule: "§9 a fan-out reports each shard separately, even if one is stuck",
   knobs: { shards: 12 },
   script(stage) {
     const { shard, primary, leader } = castOf(stage);
@@ -95,7 +95,7 @@ const oneStuck: Directed = {
 
 const duringSplit: Directed = {
   name: "fan-out-during-split",
-  rule: "§9 an invalidation whose shard is split meanwhile is answered once, for both parts",
+  rule: "§9 an invalidation that races a split gets one response covering both halves",
   knobs: { nodes: 1, voters: 1, shards: 1, settings: { ...settingsForLease(1000), copies: 1 } },
   script(stage) {
     settle(stage);
@@ -119,7 +119,7 @@ const duringSplit: Directed = {
 
 const refusedFirst: Directed = {
   name: "fan-out-refused-first",
-  rule: "§9 parts not acked are indeterminate: one shard's refusal does not speak for the others",
+  rule: "§9 unacknowledged parts are indeterminate, even if another shard refused",
   knobs: { shards: 2 },
   script(stage) {
     settle(stage);
@@ -134,9 +134,9 @@ const refusedFirst: Directed = {
     const at = stage.primary(1);
     const set = call(stage, at, setRequest(key, "old", { namespace }));
     stage.assume(answerText(set) === "STORED", `the value is stored, not ${answerText(set)}`);
-    // Shard 0 has only its primary left, and refuses at once requests that need two replicas.
+    // Shard 0 has only its primary left, and immediately rejects requests that need two replicas.
     const alone = stage.drop({ replication: aboutShard(0, "ack", "resume") });
-    stage.until("a lonely primary", () => stage.shard(0).inSync.length === 1);
+    stage.until("a single in-sync replica", () => stage.shard(0).inSync.length === 1);
     stage.runFor(50);
     // Shard 1 applies the invalidation, but receives no acks from its replicas.
     const acks = stage.drop({ replication: aboutShard(1, "ack") });
@@ -151,13 +151,13 @@ const refusedFirst: Directed = {
     const [first] = results;
     const isDenied = first?.ok === false && first.error.outcome === "refused";
     const what = first?.ok === false ? `${first.error.code} ${first.error.outcome}` : "ok";
-    stage.demand(!isDenied || now === "HIT", "I16", `told ${what}, but the item is a ${now}`);
+    stage.demand(!isDenied || now === "HIT", "I16", `got ${what}, but the item is a ${now}`);
   },
 };
 
 const tracesInTheWay: Directed = {
   name: "fan-out-traces-in-the-way",
-  rule: "§9 what is followed only to be traced keeps nobody from waiting for all copies",
+  rule: "§9 invalidations tracked only for tracing do not block wait=all callers",
   knobs: { shards: 2 },
   script(stage) {
     settle(stage);
@@ -235,7 +235,7 @@ const traceOfReplicas: Directed = {
 
 const splitWhileOneLags: Directed = {
   name: "fan-out-split-while-one-lags",
-  rule: "§9 an invalidation that waits for all copies waits for those of both parts of a split",
+  rule: "§9 wait=all waits for the replicas of both halves of a split",
   script(stage) {
     settle(stage);
     const {
@@ -264,14 +264,14 @@ const splitWhileOneLags: Directed = {
     const isComplete = first?.ok === true && first.receipt.complete;
     const answer = answerText(call(stage, behind, getRequest(key, "any")));
     later.discard();
-    const wrong = `every copy is said to have it, but ${behind.id} answers ${answer}`;
+    const wrong = `the receipt is complete, but ${behind.id} returns ${answer}`;
     stage.demand(!isComplete || answer !== "HIT", "I23", wrong);
   },
 };
 
 const twoKeysOfOneShard: Directed = {
   name: "fan-out-two-keys-of-a-shard",
-  rule: "§9 who waits for all copies waits for the last of several keys of a shard",
+  rule: "§9 wait=all waits for the last of several keys of a shard",
   script(stage) {
     settle(stage);
     const {
@@ -300,7 +300,7 @@ const twoKeysOfOneShard: Directed = {
     const isComplete = result?.ok === true && result.receipt.complete;
     const answer = answerText(call(stage, behind, getRequest(last, "any")));
     lag.discard();
-    const wrong = `every copy is said to have it, but ${behind.id} answers ${answer}`;
+    const wrong = `the receipt is complete, but ${behind.id} returns ${answer}`;
     stage.demand(!isComplete || answer !== "HIT", "I23", wrong);
   },
 };

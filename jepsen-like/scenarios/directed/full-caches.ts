@@ -26,7 +26,8 @@ type Batch = {
 };
 
 /**
- * Writes values, eight at a time, and never lets a node fill up. Returns the keys that were stored.
+ * Writes values, eight at a time, and checks that no node runs out of memory. Returns the keys that
+ * were stored.
  */
 function tryToWrite(stage: Stage, { namespace, count, ttlMs, ...batch }: Batch): string[] {
   const { shards = stage.cluster.control.newest.shards.map(({ id }) => id) } = batch;
@@ -123,7 +124,7 @@ const readsSurviveFailover: Directed = {
 
 const unheardGrant: Directed = {
   name: "grant-is-not-heard",
-  rule: "§C2 room is granted again only after its holder has confirmed the lower limit",
+  rule: "§C2 memory is granted again only after its holder has confirmed the lower limit",
   knobs: { lastNodeBytes: mib },
   script(stage) {
     create(stage, "pages", pool);
@@ -143,7 +144,7 @@ const unheardGrant: Directed = {
 
 const silentNode: Directed = {
   name: "node-grants-nothing",
-  rule: "§C2 no write waits for a node that does not answer",
+  rule: "§C2 no write waits for an unresponsive node",
   knobs: { lastNodeBytes: mib },
   script(stage) {
     create(stage, "pages", pool);
@@ -172,7 +173,7 @@ const reservations: Directed = {
 
 const hotBesideFlood: Directed = {
   name: "hot-tag-beside-a-flood",
-  rule: "§C2 cold data goes first, whichever namespace or primary has most",
+  rule: "§C2 cold data is evicted first, whichever namespace or primary is largest",
   knobs: { nodeBytes: 2 * mib },
   script(stage) {
     create(stage, "shop", pool);
@@ -390,7 +391,7 @@ const stalledSessions: Directed = {
 
 const idleNamespace: Directed = {
   name: "idle-namespace-beside-a-busy-one",
-  rule: "§C2 a namespace that nobody uses gives up its memory",
+  rule: "§C2 an idle namespace releases its memory",
   knobs: { nodeBytes: 2 * mib },
   script(stage) {
     create(stage, "old", pool);

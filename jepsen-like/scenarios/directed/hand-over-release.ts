@@ -34,7 +34,7 @@ function untilAsked(stage: Stage, { leader, primary }: Cast): void {
   stage.until("a request to release", () => asked.seen > 0);
 }
 
-/** Whether the primary's present process has released the shard at its epoch. */
+/** Whether the primary's current process has released the shard at its epoch. */
 function hasReleased(stage: Stage, { shard, primary }: Cast): boolean {
   return (
     stage
@@ -46,7 +46,7 @@ function hasReleased(stage: Stage, { shard, primary }: Cast): boolean {
 
 const withoutRelease: Directed = {
   name: "hand-over-without-release",
-  rule: "§7 no Transfer before the leader itself heard the Release",
+  rule: "§7 no Transfer before the leader itself received the Release",
   script(stage) {
     const cast = castOf(stage);
     const unaware = withholdCommits(stage, cast);
@@ -58,7 +58,7 @@ const withoutRelease: Directed = {
 
 const behind: Directed = {
   name: "hand-over-behind",
-  rule: "§7 a primary releases once every in-sync member has everything",
+  rule: "§7 a primary releases once every in-sync member has caught up",
   script(stage) {
     const { shard, primary, backups } = castOf(stage);
     for (const to of backups) stage.drop({ from: primary, to, replication: recordsOf(shard) });
@@ -70,7 +70,7 @@ const behind: Directed = {
 
 const reads: Directed = {
   name: "hand-over-reads",
-  rule: "§7 after its release a primary neither answers nor drops its data before the entry",
+  rule: "§7 after its release a primary neither serves nor drops its data before the entry",
   script(stage) {
     const cast = castOf(stage);
     const { shard, primary, backups } = cast;
@@ -117,7 +117,7 @@ const notHeard: Directed = {
 
 const heldReplies: Directed = {
   name: "hand-over-held-replies",
-  rule: "§7 what could not leave before the release may not leave at its epoch any more (I13)",
+  rule: "§7 replies still held at the release are never sent in that epoch (I13)",
   script(stage) {
     const cast = castOf(stage);
     const { shard, primary, leader, backups } = cast;
@@ -222,7 +222,7 @@ const whileWaiting: Directed = {
 
 const plannedEnd: Directed = {
   name: "hand-over-planned-end",
-  rule: "§6 a process that is asked to stop hands over what it leads, and loses nothing",
+  rule: "§6 a graceful shutdown hands over all primaries without data loss",
   script(stage) {
     const { shard, primary } = castOf(stage);
     const loose = { namespace: "loose", key: stage.keyIn(shard) };
@@ -232,9 +232,9 @@ const plannedEnd: Directed = {
     stage.eventually("the end of a process", () => primary.running === undefined);
     const { history } = stage.cluster.control.newest;
     const isClean = !history.some(({ kind }) => kind === "failover");
-    stage.demand(isClean, "I22", "a planned end was a failover");
+    stage.demand(isClean, "I22", "a graceful shutdown caused a failover");
     const answer = stage.get(loose.key, loose);
-    stage.demand(answer === value, "I20", `${loose.key} is ${answer} after a planned end`);
+    stage.demand(answer === value, "I20", `${loose.key} is ${answer} after a shutdown`);
   },
 };
 

@@ -52,14 +52,14 @@ function askFor(stage: Stage, node: SimNode, home: string): { ok: boolean | unde
 
 function begin(stage: Stage): void {
   stage.until("version 3", () => stage.cluster.control.newest.clusterVersion >= 3);
-  stage.until("votes at home", () => problem(stage) === undefined);
+  stage.until("voters in the home region", () => problem(stage) === undefined);
 }
 
 const homeOf = (stage: Stage): string => stage.cluster.control.newest.settings.home;
 
 const votesFirst: Directed = {
   name: "regions-votes-before-home",
-  rule: "§13 a region becomes home once the votes suit it",
+  rule: "§13 a region becomes home only after the voters have moved",
   knobs: twoRegions,
   script(stage) {
     begin(stage);
@@ -69,13 +69,13 @@ const votesFirst: Directed = {
     const wrong = votersOf(stage).length > 0 ? problem(stage) : undefined;
     stage.demand(wrong === undefined, "I22", `us is home, and ${wrong}`);
     stage.until("an answer", () => answer.ok !== undefined);
-    stage.demand(answer.ok === true, "I22", "the operator hears that us is no home");
+    stage.demand(answer.ok === true, "I22", "the change of home region was rejected");
   },
 };
 
 const endsBetween: Directed = {
   name: "regions-home-move-given-up",
-  rule: "§13 votes return when nobody makes the region home for which they have moved",
+  rule: "§13 voters move back if the change of home region is abandoned",
   knobs: twoRegions,
   script(stage) {
     begin(stage);
@@ -83,13 +83,13 @@ const endsBetween: Directed = {
     const remoteVotes = () => abroad.filter(({ id }) => votersOf(stage).includes(id)).length;
     const [asked = stage.node(3)] = abroad;
     askFor(stage, asked, "us");
-    stage.until("votes that move", () => remoteVotes() === 2);
+    stage.until("moved voters", () => remoteVotes() === 2);
     stage.kill(asked);
     stage.runFor(500);
     stage.assume(homeOf(stage) === "eu", "home has not moved yet");
     asked.boot();
     const isWell = () => problem(stage) === undefined;
-    stage.eventually("votes that suit the home there is", isWell, 20_000);
+    stage.eventually("voters back in the home region", isWell, 20_000);
   },
 };
 

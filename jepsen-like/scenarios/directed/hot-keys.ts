@@ -10,7 +10,7 @@ import type { Directed } from "./directed.js";
 import { call, successor } from "./parts.js";
 import type { Stage } from "./stage.js";
 
-/** Nodes that can answer 500 requests per second, and shards that not all of them have. */
+/** Each node serves 500 requests per second and holds only some of the shards. */
 const knobs = {
   nodes: 4,
   voters: 3,
@@ -18,7 +18,7 @@ const knobs = {
   settings: { ...settingsForLease(1000), copies: 2 },
   requestMs: 2,
 } as const;
-/** A hot key must be found within this time. */
+/** A hot key must be detected within this time. */
 const foundMs = 2100;
 
 /** Clients that read the same key, at the given combined rate. */
@@ -52,7 +52,7 @@ function sum(clients: readonly SimHot[], count: "nearReads" | "nodeReads"): numb
 
 const persistent: Directed = {
   name: "hot-key-lasts",
-  rule: "§15 what near caches answer counts, or a treated key looks cold and flaps",
+  rule: "§15 near cache hits count as reads, or a hot key looks cold and flaps",
   knobs,
   script(stage) {
     const { id: shard } = stage.shardOffLeader();
@@ -65,10 +65,10 @@ const persistent: Directed = {
     for (let second = 0; second < 40; second++) {
       stage.runFor(1000);
       const isHot = treated(stage, shard, key) !== undefined;
-      stage.demand(isHot, "I30", `${key} is given up although it is read as before`);
+      stage.demand(isHot, "I30", `${key} is no longer hot under the same load`);
     }
     const asked = sum(clients, "nodeReads") - before;
-    stage.demand(asked < 400, "I30", `nodes answered ${asked} reads of a key that is kept near`);
+    stage.demand(asked < 400, "I30", `nodes served ${asked} reads of a near-cached key`);
     for (const client of clients) client.stop();
   },
 };
@@ -98,7 +98,7 @@ const moving: Directed = {
 
 const rewritten: Directed = {
   name: "hot-key-rewritten",
-  rule: "§15 a key that is written as often as it is read is not kept near",
+  rule: "§15 a key that is written as often as it is read is not near-cached",
   knobs,
   script(stage) {
     const { id: shard } = stage.shardOffLeader();
@@ -110,18 +110,18 @@ const rewritten: Directed = {
     };
     writeOn(3000);
     const treatment = treated(stage, shard, key);
-    stage.demand(treatment?.isKept === false, "I30", `${key} is written often, and kept near`);
+    stage.demand(treatment?.isKept === false, "I30", `${key} is write-heavy but near-cached`);
     const before = sum(clients, "nearReads");
     writeOn(2000);
     const near = sum(clients, "nearReads") - before;
-    stage.demand(near === 0, "I30", `${near} reads of a key that is written often were near`);
+    stage.demand(near === 0, "I30", `${near} near cache hits on a write-heavy key`);
     for (const client of clients) client.stop();
   },
 };
 
 const orphaned: Directed = {
   name: "hot-key-primary-dies",
-  rule: "§15 a new primary hears from the clients that a key is hot",
+  rule: "§15 a new primary learns from the clients that a key is hot",
   knobs,
   script(stage) {
     const { id: shard } = stage.shardOffLeader();
@@ -138,14 +138,14 @@ const orphaned: Directed = {
     untilHot(stage, shard, key);
     stage.runFor(2000);
     const asked = sum(clients, "nodeReads") - before;
-    stage.demand(asked < 400, "I30", `nodes answered ${asked} reads after the failover`);
+    stage.demand(asked < 400, "I30", `nodes served ${asked} reads after the failover`);
     for (const client of clients) client.stop();
   },
 };
 
 const strict: Directed = {
   name: "hot-key-read-strictly",
-  rule: "§15 a kept value answers only reads that allow an age",
+  rule: "§15 a cached value serves only reads that allow staleness",
   knobs,
   script(stage) {
     const { id: shard } = stage.shardOffLeader();
@@ -155,7 +155,7 @@ const strict: Directed = {
     const [client] = clients;
     untilHot(stage, shard, key);
     stage.runFor(1000);
-    stage.assume(client !== undefined && client.nearReads > 0, `${old} is near`);
+    stage.assume(client !== undefined && client.nearReads > 0, `${old} is near-cached`);
     // It misses the change, and its cached value may be used for almost a second more.
     if (client !== undefined) client.isStill = true;
     const value = stage.set(key);
@@ -189,7 +189,7 @@ function readAt(stage: Stage, node: SimNode, key: string) {
 
 const remembered: Directed = {
   name: "remembered-read-age",
-  rule: "§15 a remembered answer is no older than its reader allows",
+  rule: "§15 a cached response respects the reader's staleness bound",
   knobs,
   script(stage) {
     const { id: shard, primary, backups } = stage.shardOffLeader();
@@ -200,11 +200,11 @@ const remembered: Directed = {
     const old = stage.set(key);
     readAt(stage, outsider, key);
     const again = readAt(stage, outsider, key);
-    stage.assume(again.by === outsider.id && again.value === old, `${outsider.id} remembers`);
+    stage.assume(again.by === outsider.id && again.value === old, `${outsider.id} cached it`);
     stage.set(key);
     stage.runFor(maxStalenessMs);
     const { value } = readAt(stage, outsider, key);
-    stage.demand(value !== old, "I19", `${outsider.id} still says ${old}, which is too old`);
+    stage.demand(value !== old, "I19", `${outsider.id} still returns ${old}, which is too old`);
   },
 };
 

@@ -83,7 +83,7 @@ const outdated: Directed = {
 
 const late: Directed = {
   name: "disk-returns-after-the-recovery",
-  rule: "§21 a journal with more than an unconfirmed recovery had is set aside, even after a merge",
+  rule: "§21 a journal that is ahead of an unconfirmed recovery is set aside, even after a merge",
   knobs: knobsWith(2),
   script(stage) {
     prepare(stage, { recoveryTimeoutMs: 1000 });
@@ -215,7 +215,7 @@ const full: Directed = {
 
 const fullEverywhere: Directed = {
   name: "disk-fills-up-on-all-nodes",
-  rule: "§21 shards leave a nearly full disk, and take deletions when all disks are",
+  rule: "§21 shards leave a nearly full disk, and accept deletes even if all disks are full",
   knobs: knobsWith(2),
   script(stage) {
     const written = prepare(stage);

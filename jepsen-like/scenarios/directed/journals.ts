@@ -223,7 +223,7 @@ const powerCut: Directed = {
 
 const weakened: Directed = {
   name: "journal-mode-change",
-  rule: "§21 after a change of mode, no earlier segment passes for the whole journal",
+  rule: "§21 after a change of mode, no earlier segment is mistaken for the whole journal",
   knobs: knobsWith(1),
   script(stage) {
     const written = prepare(stage, { journal: "synced" });

@@ -19,8 +19,8 @@ function changeLease(stage: Stage, leaseMs: number): void {
 const present = (stage: Stage) => stage.cluster.control.newest.settings;
 
 /**
- * Another process takes the primary's name on another machine, while the primary keeps running with
- * its lease. The successor must wait for the end of that lease, however short leases are now.
+ * Another process takes the primary's node id on another machine, while the primary keeps running
+ * with its lease. The successor must wait for the end of that lease, however short leases are now.
  */
 function replacePrimary(stage: Stage): void {
   const { shard, primary } = castOf(stage);
@@ -33,7 +33,7 @@ function replacePrimary(stage: Stage): void {
 
 const raised: Directed = {
   name: "lease-raised",
-  rule: "§4 a longer lease is waited for before it is granted",
+  rule: "§4 the takeover wait grows before a longer lease is granted",
   script(stage) {
     settle(stage);
     changeLease(stage, 4000);
@@ -45,14 +45,14 @@ const raised: Directed = {
 
 const lowered: Directed = {
   name: "lease-lowered",
-  rule: "§4 a shorter lease is granted before less is waited for",
+  rule: "§4 a shorter lease is granted before the takeover wait shrinks",
   knobs: { settings: { ...settingsForLease(4000), copies: 3 } },
   script(stage) {
     settle(stage);
     changeLease(stage, 500);
     replacePrimary(stage);
     const reached = () => present(stage).leaseWaitMs === 500;
-    stage.eventually("nobody waits longer than for the new lease", reached);
+    stage.eventually("the shorter takeover wait", reached);
   },
 };
 
@@ -61,7 +61,7 @@ const lowered: Directed = {
  */
 const healthy: Directed = {
   name: "lease-lowered-under-the-healthy",
-  rule: "§4 nobody is judged by a lease that it does not know yet",
+  rule: "§4 failure detection uses a new lease duration only once the node has received it",
   knobs: { settings: { ...settingsForLease(10_000), copies: 3 } },
   script(stage) {
     settle(stage);
@@ -76,7 +76,7 @@ const healthy: Directed = {
     }
     const rows = stage.cluster.control.newest.history.slice(history.length);
     const fenced = rows.find(({ kind }) => kind === "fence" || kind === "failover");
-    stage.demand(fenced === undefined, "I22", `a healthy node was cut off: ${fenced?.reason}`);
+    stage.demand(fenced === undefined, "I22", `a healthy node was fenced: ${fenced?.reason}`);
   },
 };
 

@@ -17,7 +17,7 @@ function deposed(stage: Stage): void {
     to: n1,
     raft: (message) => message.kind === "heartbeatReply" && message.readToken !== undefined,
   });
-  stage.until("many old answers", () => old.held.length >= 40);
+  stage.until("many held replies", () => old.held.length >= 40);
   old.stop();
   stage.cut([n1], [n2, n3]);
   stage.drop({ from: n1, raft: isVote });
@@ -25,7 +25,7 @@ function deposed(stage: Stage): void {
     old.flush(1);
     stage.runFor(70);
   }
-  stage.assume(servedByOther(stage, shard, n1), "another serves while old answers last");
+  stage.assume(servedByOther(stage, shard, n1), "a takeover during the delayed replies");
 }
 
 /**
@@ -40,14 +40,14 @@ function deposedWithFollower(stage: Stage): void {
     to: n1,
     raft: (message) => message.kind === "heartbeatReply" && message.readToken !== undefined,
   });
-  stage.until("many old answers", () => old.held.length >= 40);
+  stage.until("many held replies", () => old.held.length >= 40);
   old.stop();
   stage.cut([n1, n2], [n3, stage.node(4), stage.node(5)]);
   while (old.held.length > 0 && !servedByOther(stage, shard, n2)) {
     old.flush(1);
     stage.runFor(70);
   }
-  stage.assume(servedByOther(stage, shard, n2), "another serves while old answers last");
+  stage.assume(servedByOther(stage, shard, n2), "a takeover during the delayed replies");
 }
 
 /** A leader that was paused must not mistake its own pause for the failure of other nodes. */
@@ -70,7 +70,7 @@ function lateTicks(stage: Stage): void {
   stage.demand(
     fences(stage, primary) === fencesBefore,
     "I22",
-    `${primary.id} was fenced although only the leader stood still`,
+    `${primary.id} was fenced although only the leader paused`,
   );
 }
 
@@ -105,7 +105,7 @@ function deafPrimary(stage: Stage): void {
   stage.demand(
     fences(stage, primary) === fencesBefore + 1,
     "I22",
-    `${primary.id} was not fenced once and for all while it heard nothing`,
+    `${primary.id} was not fenced exactly once while it received nothing`,
   );
   for (const rule of mute) rule.discard();
 }
@@ -123,7 +123,7 @@ function stableLeader(stage: Stage): void {
   stage.demand(
     now.term === term && now.role === "leader",
     "I22",
-    "a leader that a majority heard was deposed",
+    "a leader with a quorum was deposed",
   );
 }
 

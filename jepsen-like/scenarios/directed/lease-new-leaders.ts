@@ -11,7 +11,7 @@ import { castLone, isHeartbeat, servedByOther } from "./lease-steps.js";
 import { hasEntries, isVote, logEnd } from "./raft-steps.js";
 import { NotReached, type Stage } from "./stage.js";
 
-/** Index of the failover in an append; 0 = none. */
+/** The index of the failover entry in an append, or 0 if there is none. */
 function failoverIn(message: RaftMessage): number {
   if (message.kind !== "append") return 0;
   const entry = message.entries.find(

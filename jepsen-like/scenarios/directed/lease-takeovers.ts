@@ -12,14 +12,14 @@ import {
 } from "./lease-steps.js";
 import type { Stage } from "./stage.js";
 
-/** The leader has the fewest primaries, so it takes over all of a failed node's shards. */
+/** Moves all of the node's primaries to the leader, so that the node is the preferred successor. */
 function unload(stage: Stage, node: SimNode): void {
   for (const { id, primary } of stage.cluster.control.newest.shards) {
     if (primary?.node === node.id) moveTo(stage, id, stage.leader());
   }
 }
 
-/** A primary keeps running, but another process with an empty disk registers under its name. */
+/** A primary keeps running, but another process with an empty disk registers under its node id. */
 function replaced(stage: Stage): void {
   const { shard, primary } = castShard(stage);
   untilGranted(stage, primary);
@@ -29,8 +29,8 @@ function replaced(stage: Stage): void {
 }
 
 /**
- * As above, with a cloned machine. Its data directory does not prove that the original is dead;
- * that is partitioned only from the leader.
+ * As above, with a cloned machine. Its data directory does not prove that the original is dead, and
+ * the original is partitioned only from the leader.
  */
 function copied(stage: Stage): void {
   const { shard, primary } = castShard(stage);
@@ -47,7 +47,7 @@ function successorDies(stage: Stage): void {
   stage.assume(other !== undefined, "a third node");
   if (other === undefined) return;
   unload(stage, other);
-  // Its own lease ends well before the first primary's: to wait for that one alone is not enough.
+  // Its own lease ends well before the first primary's, so waiting only for that one is not enough.
   const silence = stage.drop({ from: other, lease: isHeartbeat });
   stage.runFor(350);
   untilGranted(stage, primary);
@@ -74,7 +74,7 @@ function leaderDies(stage: Stage): void {
   displace(stage, primary);
   const leader = stage.leader();
   const successor = untilReplaced(stage, shard, primary);
-  stage.assume(successor !== leader, "another than the leader takes over");
+  stage.assume(successor !== leader, "a follower takes over");
   stage.until(
     "it knows",
     () => stage.running(successor).driver.state.shards[shard]?.epoch === stage.shard(shard).epoch,

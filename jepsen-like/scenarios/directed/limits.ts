@@ -14,7 +14,7 @@ import type { Directed } from "./directed.js";
 import { castOf, castWithoutLeader, settle } from "./parts.js";
 import type { Stage } from "./stage.js";
 
-/** How often the probe asks the node that was cut off, in virtual milliseconds. */
+/** The interval between probes of the partitioned node, in virtual milliseconds. */
 const probeEveryMs = 10;
 
 /**
@@ -41,7 +41,7 @@ function splitBrain(stage: Stage): void {
     const value = stage.value();
     stage.begin({ key, action: { f: "set", value }, at: stage.others(primary) });
   }
-  stage.assume(written > 20, "another was served long enough");
+  stage.assume(written > 20, "the successor served long enough");
   const shards = new Map([[shard, epoch]]);
   requireSilence(stage, { node: primary.id, shards, from, to: stage.now, leaseMs, probes });
   stage.mend([primary], [leader]);

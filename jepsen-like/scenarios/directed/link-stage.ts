@@ -106,14 +106,14 @@ export class LinkStage {
         if (isComplete) this.#promise(at, { key, row }, terms);
         report?.(isComplete);
         if (isComplete) this.#unannounced--;
-        // An application need not repeat a wait that timed out. Only the link delivers it then.
+        // An application need not repeat a wait that timed out. Delivery is then left to the link.
         else this.world.scheduler.after(50, () => attempt({ ...how, wait: "IN_SYNC" }, undefined));
       });
     };
     attempt(how, done);
   }
 
-  /** The same, and returns whether the first attempt was complete. */
+  /** Like {@link change}, but waits and returns whether the first attempt was complete. */
   changed(at: Region, key: string, how: Announcement): boolean {
     return this.#await<boolean>("an invalidation", (done) => this.change(at, key, how, done));
   }
@@ -144,7 +144,7 @@ export class LinkStage {
     return "";
   }
 
-  /** What a read that accepts stale values finds. */
+  /** The status of a read that accepts stale values. */
   statusOf(at: Region, key: string): GetReply["status"] | undefined {
     const terms = { lease: "if-miss", leaseMs: 1, waitMs: 0, acceptStale: true } as const;
     const request = { kind: "load", namespace, key: utf8(key), near: false, ...terms } as const;
@@ -160,7 +160,7 @@ export class LinkStage {
     this.#stage.assume(isSet, "an item can be stored");
   }
 
-  /** Renews a TTL. Returns whether the item exists; undefined = the request failed. */
+  /** Renews a TTL. Returns whether the item exists, or undefined if the request failed. */
   renew(at: Region, key: string, ttl: number): boolean | undefined {
     const request = { ...itemOf(key), kind: "touch", ttl } as const;
     const end = this.#await<Attempt>("a touch", (done) => this.#request(at, request, done));
@@ -231,7 +231,7 @@ export class LinkStage {
       this.worker(region).isIdle &&
       region.replicas.every(({ replayed }) => replayed === this.world.database.position);
     for (let round = 0, before = -1; before !== this.#requests(); round++) {
-      this.#stage.demand(round < 20, "I52", "the links never fall silent");
+      this.#stage.demand(round < 20, "I52", "the links never become idle");
       this.#eventually("idle links", isIdle, "I52");
       before = this.#requests();
       this.#stage.runFor(round === 0 ? 520 : 250);

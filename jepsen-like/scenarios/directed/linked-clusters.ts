@@ -8,7 +8,7 @@ import type { Directed } from "./directed.js";
 import { type Announcement, LinkStage, type Region } from "./link-stage.js";
 import type { Stage } from "./stage.js";
 
-/** Begins a fault, and returns how to end it. */
+/** Injects a fault, and returns a function that ends it. */
 type Fault = (links: LinkStage, region: Region) => (() => void) | undefined;
 
 const faultsMs = 6000;

@@ -65,7 +65,7 @@ function lease(stage: Stage, at: SimNode, item: ItemName, leaseMs = 10_000): num
   return reply?.lease?.stamp ?? 0;
 }
 
-/** The load ends late: it must change nothing, and the key must be free for a new load. */
+/** Completes a revoked load. The fill must be rejected, and its value must not be served. */
 function endTooLate(
   stage: Stage,
   at: SimNode,
@@ -78,7 +78,7 @@ function endTooLate(
   const read = call(stage, at, getRequest(item.key, "linearizable", item.namespace));
   const reply = read.kind === "reply" && read.reply.kind === "get" ? read.reply : undefined;
   const isOld = reply?.status === "HIT" && new TextDecoder().decode(reply.value) === "old";
-  stage.demand(!isOld, "I23", "the value from before is served");
+  stage.demand(!isOld, "I23", "the stale value is served");
 }
 
 /** A load that races with `kill`, without a change of primary. */
@@ -89,7 +89,7 @@ function overtakenBy(
 ): Directed {
   return {
     name: `load-overtaken-by-${name}`,
-    rule: `PROTOCOL §C4 what was loaded before ${what} is not stored after it`,
+    rule: `PROTOCOL §C4 a value loaded before ${what} is not stored after it`,
     script(stage) {
       const { shard, primary } = castOf(stage);
       const item = { namespace: "loose", key: stage.keyIn(shard) };
@@ -118,7 +118,7 @@ const overtaken: readonly Directed[] = [
 
 const nextLease: Directed = {
   name: "load-lease-ran-out",
-  rule: "PROTOCOL §C4 when a lease ran out and the next caller has one, the first is worth nothing",
+  rule: "PROTOCOL §C4 an expired lease cannot fill once another caller holds the next one",
   script(stage) {
     const { shard, primary } = castOf(stage);
     const item = { namespace: "loose", key: stage.keyIn(shard) };
@@ -160,7 +160,7 @@ const namespaceFreed: Directed = {
 /** A clean handover to a replica that caught up from nothing, while a load is in progress. */
 const handedOver: Directed = {
   name: "load-during-hand-over",
-  rule: "PROTOCOL §C4 a clean hand-over carries the leases, and what ended them",
+  rule: "PROTOCOL §C4 a clean handover carries the leases and their revocations",
   script(stage) {
     const { shard, primary, backups } = castOf(stage);
     const [successor] = backups;
@@ -201,7 +201,7 @@ const failedOver: Directed = {
 
 const unacked: Directed = {
   name: "load-answered-unacked",
-  rule: "PROTOCOL §C4 a fill answers who waits only once it has reached the namespace's concern",
+  rule: "PROTOCOL §C4 waiters get a fill only once it meets the write concern",
   script(stage) {
     const { shard, primary } = castOf(stage);
     const item = { namespace: "strict", key: stage.keyIn(shard) };
@@ -209,7 +209,7 @@ const unacked: Directed = {
     const request = loadRequest(item, { waitMs: 1500 });
     const waiting = send(stage, primary, { kind: "data", request, epoch: 0 });
     stage.runFor(20);
-    // All frames: a response that a later one has overtaken would count as lost.
+    // Hold all frames, because an ack that a later one overtakes would count as lost.
     const acks = stage.hold({ to: primary, kind: "replication" });
     send(stage, primary, { kind: "data", request: fillRequest(item, stamp), epoch: 0 });
     stage.runFor(60);
@@ -246,7 +246,7 @@ const softened: Directed = {
     stage.demand(read === "MISS", "I23", `a plain reader was told ${read}`);
     const more = { lease: "if-miss-or-stale", acceptStale: true } as const;
     const load = answerText(call(stage, heir, loadRequest(item, more)));
-    stage.demand(load === "STALE", "load", `a loading one was told ${load}`);
+    stage.demand(load === "STALE", "load", `getOrLoad got ${load}`);
   },
 };
 

@@ -56,7 +56,7 @@ function longIncrement(key: string): DataRequest {
 
 const validated: Directed = {
   name: "long-step-validated",
-  rule: "§16 a long operation commits only if what it has read is unchanged",
+  rule: "§16 a long operation commits only if its read set is unchanged",
   script(stage) {
     const { shard, primary } = castOf(stage);
     const [key] = pairIn(stage, shard);

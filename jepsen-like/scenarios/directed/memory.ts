@@ -34,7 +34,7 @@ function fill(stage: Stage): void {
   }
 }
 
-/** One node has memory for a third of what all others hold, and a replica of everything. */
+/** One node has a replica of every shard, but memory for only a third of the data. */
 const oneNodeShort: Directed = {
   name: "one-node-short-of-memory",
   rule: "§8 budgets: copies keep up with their shards on nodes that are short of memory",

@@ -33,7 +33,7 @@ import { workOf } from "./splits.js";
 import type { Stage } from "./stage.js";
 
 const knobs = { nodes: 4, voters: 3, shards: 4 } as const;
-/** The two that are merged, and the one that gets another id. */
+/** The two shards that are merged, and the one that is renumbered. */
 const parts = [0, 1, 3];
 
 type Values = ReadonlyMap<string, string>;
@@ -74,7 +74,7 @@ function isPausing(stage: Stage): boolean {
   return [0, 1].every((id) => stage.shard(id).pendingOp !== undefined);
 }
 
-/** Runs a merge until its shards are to pause, and does something before they do. */
+/** Runs a merge, and calls `act` just before its shards pause. */
 function justBeforeMerge(stage: Stage, act: () => void): void {
   // The leader's messages to itself cannot be delayed.
   for (const id of parts.filter((one) => stage.primary(one) === stage.leader())) {
@@ -147,7 +147,7 @@ const singleReplicas: Directed = {
 
 const staysDead: Directed = {
   name: "merge-leaves-the-dead",
-  rule: "§7 what was invalidated before a merge stays dead, and loads from before it come too late",
+  rule: "§7 invalidated items stay invalid after a merge, and earlier loads are rejected",
   knobs,
   script(stage) {
     const tagged = { namespace: "tagged", tags: ["red"] };
@@ -169,7 +169,7 @@ const staysDead: Directed = {
     });
     for (const key of blue) {
       const answer = stage.get(key, { namespace: "tagged" });
-      stage.demand(answer !== undefined, "I10", `${key} has died in a merge`);
+      stage.demand(answer !== undefined, "I10", `${key} was lost in a merge`);
     }
   },
 };
@@ -214,7 +214,7 @@ const clocks: Directed = {
 
 const sessions: Directed = {
   name: "merge-keeps-sessions",
-  rule: "§7 after a merge, a session hears of a lost write of its own, and of no other",
+  rule: "§7 after a merge, a session is notified of its own lost writes only",
   script(stage) {
     const [key, other] = [stage.keyIn(1), stage.keyIn(0)];
     const loose = { namespace: "loose" };
@@ -237,7 +237,7 @@ const sessions: Directed = {
           sessionRead(stage, key, lost, at),
           sessionRead(stage, other, kept, at),
         ];
-        const output = `${when}, ${at.id} says ${own} of the lost write, ${others} of the other`;
+        const output = `${when}, ${at.id} gave ${own} for the lost write, ${others} for the other`;
         stage.demand(own === "WRITE_LOST" && others === "HIT", "I18", output);
       }
     };
@@ -259,7 +259,7 @@ function sessionRead(stage: Stage, key: string, seen: Sequence, at: SimNode): st
 
 const waiting: Directed = {
   name: "merge-writes",
-  rule: "§7 requests that wait during a merge are answered, also those for an id that is gone",
+  rule: "§7 requests that wait during a merge complete, even if their shard id is removed",
   knobs,
   script(stage) {
     const keys = parts.map((id) => [stage.keyIn(id), stage.primary(id === 1 ? 0 : id)] as const);
@@ -304,7 +304,7 @@ const lagging: Directed = {
 
 const idReturns: Directed = {
   name: "merge-frees-an-id",
-  rule: "§7 clients learn that an id is gone, and do not take its next shard for the last one",
+  rule: "§7 clients learn that an id was freed, and do not confuse its next shard with the old one",
   knobs,
   script(stage) {
     const { scheduler, door, nodes, random, mapStreams: streams, control } = stage.cluster;
@@ -329,7 +329,7 @@ const idReturns: Directed = {
       // A near cache that has never seen the id may have values of its slots, too.
       const position = { shard: shardId(id), epoch: epoch(0), sequence: sequence(0) };
       const [update] = process.observe(() => invalidation.polls.read([position]));
-      stage.demand(update?.gap === true, "I23", `values of shard ${id} count on after a merge`);
+      stage.demand(update?.gap === true, "I23", `values of shard ${id} stay valid after a merge`);
     }
   },
 };
@@ -352,7 +352,7 @@ const restarted: Directed = {
 
 const byItself: Directed = {
   name: "merge-by-itself",
-  rule: "§7 halves that have become small merge again; what an operator has made stays",
+  rule: "§7 small halves of an automatic split merge again; manual splits stay",
   script(stage) {
     stage.until("version 3", () => stage.cluster.control.newest.clusterVersion >= 3);
     const { driver: node, admin, resharding } = stage.running(stage.leader());

@@ -5,7 +5,7 @@ import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";
 import type { Stage } from "./stage.js";
 
-/** Ends the node's process, and starts another one at another address. */
+/** Restarts the node at a new address. */
 function move(stage: Stage, node: SimNode): void {
   stage.kill(node);
   node.address = `${node.id}:8401`;
@@ -19,12 +19,12 @@ function isRegistered(stage: Stage, node: SimNode): boolean {
 /** Moves the nodes one by one, until none is at its configured address. */
 const one: Directed = {
   name: "moved-voters",
-  rule: "§2 registry: a node is where it says",
+  rule: "§2 registry: a node is registered at the address that it advertises",
   script(stage) {
     for (const number of [3, 2, 1]) {
       const node = stage.node(number);
       move(stage, node);
-      stage.eventually(`${node.id} in its place again`, () => {
+      stage.eventually(`${node.id} at its new address`, () => {
         return isRegistered(stage, node) && stage.isWhole();
       });
     }
@@ -34,7 +34,7 @@ const one: Directed = {
 /** Without its vote there is no leader that could register its new address. */
 const needed: Directed = {
   name: "moved-voter-is-needed",
-  rule: "§2 registry: who is not registered can be answered",
+  rule: "§2 registry: a node at an unregistered address still gets responses",
   script(stage) {
     const [n1, n2, n3] = [stage.node(1), stage.node(2), stage.node(3)];
     stage.kill(n1);

@@ -19,7 +19,7 @@ type MoveCast = Cast & { readonly target: SimNode; readonly key: string; readonl
 
 const knobs = { nodes: 5, voters: 3, shards: 4 } as const;
 
-/** Writes a value and begins to move the primary's replica to a node that has none. */
+/** Writes a value, and picks a target node that has no replica of the shard. */
 function begin(stage: Stage): MoveCast {
   const cast = castOf(stage);
   const { shard, leader } = cast;
@@ -130,7 +130,7 @@ function writeItems(stage: Stage, { shard }: MoveCast): () => void {
 
 const carriesAll: Directed = {
   name: "move-carries-all",
-  rule: "§7 a moved shard has every item, and the old copy goes",
+  rule: "§7 a moved shard has every item, and the old replica is removed",
   knobs,
   script(stage) {
     const cast = begin(stage);
@@ -240,7 +240,7 @@ const targetDiesAlone: Directed = {
 
 const sourceGoesLater: Directed = {
   name: "move-waits-for-a-copy",
-  rule: "§7 the old copy goes once enough others are in sync",
+  rule: "§7 the old replica is removed once enough others are in sync",
   knobs,
   script(stage) {
     const cast = moveTheOnlyReplica(stage);
@@ -325,7 +325,7 @@ const afterCancelled: Directed = {
 /** The target of a move is drained itself: the two must not wait for each other. */
 const targetDrained: Directed = {
   name: "move-target-is-drained",
-  rule: "§7 nothing is moved to a node that is being emptied",
+  rule: "§7 nothing is moved to a draining node",
   knobs,
   script(stage) {
     const cast = begin(stage);

@@ -49,7 +49,7 @@ export function keep(stage: Stage, near: SimNear, item: readonly [string, string
     near.read(namespace, key);
     stage.runFor(20);
   }
-  stage.assume(false, `${value} of ${key} comes near`);
+  stage.assume(false, `${value} of ${key} is near-cached`);
 }
 
 /** Checks repeatedly for a while that the value is never in the near cache. */
@@ -61,7 +61,7 @@ export function neverNear(
   const [namespace, key, old] = item;
   for (let looks = 0; looks < 200; looks++) {
     const value = near.near(namespace, key);
-    stage.demand(value !== old, "I23", `${old} of ${key} is near although it is gone`);
+    stage.demand(value !== old, "I23", `${old} of ${key} is stale but still near-cached`);
     stage.runFor(0.1);
   }
 }
@@ -88,14 +88,14 @@ const deposed: Directed = {
 
 const late: Directed = {
   name: "near-late-proof",
-  rule: "ADR 14 a proof counts from when it was asked for",
+  rule: "ADR 14 a freshness proof is dated from its request",
   script(stage) {
     const { shard } = castOf(stage);
     const key = stage.keyIn(shard);
     const old = stage.set(key);
     const near = nearClient(stage);
     keep(stage, near, ["strict", key, old]);
-    // The proof is in progress when the client is paused, and the change follows it.
+    // The proof is in flight when the client is paused, and the change follows it.
     near.probe();
     near.setStill(true);
     stage.runFor(5);
@@ -127,7 +127,7 @@ const overtaken: Directed = {
 
 const fromReplica: Directed = {
   name: "near-from-a-copy-behind",
-  rule: "§13 a copy's value is kept near only if the copy had what the near cache had heard of",
+  rule: "§13 a replica's value is near-cached only if the replica is not behind the cache",
   script(stage) {
     const { shard, primary, backups } = castOf(stage);
     const [replica] = backups;
@@ -137,7 +137,7 @@ const fromReplica: Directed = {
     keep(stage, near, ["strict", key, old]);
     stage.drop({ from: primary, to: replica, replication: aboutShard(shard) });
     stage.set(key, { at: [primary] });
-    stage.until("news of the change", () => near.near("strict", key) === undefined);
+    stage.until("the invalidation", () => near.near("strict", key) === undefined);
     near.read("strict", key);
     neverNear(stage, near, ["strict", key, old]);
     near.stop();
@@ -174,7 +174,7 @@ function invalidateEverywhere(stage: Stage, at: readonly SimNode[] = stage.other
 
 const silent: Directed = {
   name: "near-wait-for-silent",
-  rule: "I23 who waits for all near caches waits for the silent ones, too",
+  rule: "I23 an invalidation with wait=all also waits for unresponsive near caches",
   script(stage) {
     const { shard } = castOf(stage);
     const key = stage.keyIn(shard);
@@ -191,7 +191,7 @@ const silent: Directed = {
 
 const updateBeforeRequest: Directed = {
   name: "near-told-before-asked",
-  rule: "I23 a near cache is asked whether it has forgotten only after it was told what",
+  rule: "I23 a near cache is asked to confirm an invalidation only after it was sent",
   // With one replica, a change is acknowledged in the same event loop turn that logs it.
   knobs: { shards: 1, settings: { ...settingsForLease(1000), copies: 1 } },
   script(stage) {
@@ -215,7 +215,7 @@ const updateBeforeRequest: Directed = {
 
 const handedOver: Directed = {
   name: "near-wait-after-hand-over",
-  rule: "I23 a new primary waits for the near caches of the one before",
+  rule: "I23 a new primary waits for the near caches of its predecessor",
   knobs: { shards: 1 },
   script(stage) {
     // The client has a stream to the shard's primary, and none to its successor.
@@ -238,7 +238,7 @@ const handedOver: Directed = {
 
 const confirmedUnheard: Directed = {
   name: "near-confirms-after-leaving",
-  rule: "I23 a near cache that confirms uses no shard whose news it has passed over",
+  rule: "I23 after confirming, a near cache serves no shard whose events it skipped",
   knobs: { shards: 1 },
   script(stage) {
     const primary = stage.primary(0);
@@ -267,7 +267,7 @@ const confirmedUnheard: Directed = {
 
 const lost: Directed = {
   name: "near-lost-write",
-  rule: "ADR 14 what a failover lost is not near any more",
+  rule: "ADR 14 near caches drop writes that a failover lost",
   script(stage) {
     const { shard, primary } = castOf(stage);
     const key = stage.keyIn(shard, "bare");
@@ -291,7 +291,7 @@ const lost: Directed = {
 
 const gap: Directed = {
   name: "near-gap",
-  rule: "ADR 14 what was not told makes everything of the shard stale",
+  rule: "ADR 14 a gap in the events invalidates all values of the shard",
   script(stage) {
     const { shard, primary } = castOf(stage);
     const key = stage.keyIn(shard);
@@ -299,7 +299,7 @@ const gap: Directed = {
     const near = nearClient(stage);
     keep(stage, near, ["strict", key, old]);
     near.setStill(true);
-    // Some of it is already in progress when the connection is full.
+    // Fill the connection first, so that the key's own event is not sent.
     for (let i = 0; i < 12; i++) stage.set(stage.keyIn(shard, `more${i}`));
     stage.set(key);
     for (let i = 0; i < 12; i++) stage.set(stage.keyIn(shard, `more${i}`));
@@ -317,7 +317,7 @@ const gap: Directed = {
 
 const split: Directed = {
   name: "near-split",
-  rule: "ADR 14 what leaves a shard by a split stays near only as long as its new shard says so",
+  rule: "ADR 14 after a split, near-cached values are tracked by their new shard",
   knobs: { nodes: 4, voters: 3, shards: 4 },
   script(stage) {
     const { shard } = castOf(stage);
@@ -329,7 +329,7 @@ const split: Directed = {
     stage.split(shard);
     stage.eventually("two shards", () => stage.cluster.shardCount > 4);
     // Both streams continue where the old one was: nothing is read again.
-    stage.until("both are near", () => {
+    stage.until("both are near-cached", () => {
       return [upper, lower].every((key) => near.near("strict", key) !== undefined);
     });
     stage.set(upper);
@@ -343,7 +343,7 @@ const split: Directed = {
 
 const unheard: Directed = {
   name: "near-split-unheard",
-  rule: "ADR 14 a shard proves nothing of slots that have left it",
+  rule: "ADR 14 a shard's freshness proof excludes slots that it no longer owns",
   knobs: { nodes: 4, voters: 3, shards: 4 },
   script(stage) {
     const { shard } = castOf(stage);
@@ -368,7 +368,7 @@ function handOver(stage: Stage, shard: number, to: SimNode): void {
 
 const again: Directed = {
   name: "near-followed-again",
-  rule: "ADR 14 what was told of an earlier following proves nothing of the present one",
+  rule: "ADR 14 events of an earlier subscription prove nothing about the current one",
   knobs: { shards: 1 },
   script(stage) {
     const { id: shard } = stage.shard(0);
@@ -398,7 +398,7 @@ const again: Directed = {
 
 const demanding: Directed = {
   name: "near-read-own-bound",
-  rule: "ADR 14 a read that allows less staleness than the near cache does gets less",
+  rule: "ADR 14 a read's staleness bound applies if it is stricter than the near cache's",
   script(stage) {
     const key = stage.keyIn(castOf(stage).shard);
     const old = stage.set(key);
@@ -458,7 +458,7 @@ const mergedUnheard: Directed = {
     stage.eventually("an answer", () => results.length > 0);
     const [result] = results;
     const isComplete = result?.ok === true && result.receipt.complete;
-    stage.demand(isComplete, "I22", "an invalidation has waited for a shard that is no more");
+    stage.demand(isComplete, "I22", "an invalidation has waited for a removed shard");
     near.stop();
   },
 };

@@ -53,7 +53,9 @@ const getsItsShare: Directed = {
   },
 };
 
-/** It has more than half of its share by then, so it does not count as a node that came empty. */
+/**
+ * It has more than half of its share by then, so it does not count as a node that returned empty.
+ */
 const diesOnTheWay: Directed = {
   name: "newcomer-dies-on-the-way",
   rule: "§7 a newcomer that restarts still gets its share",

@@ -57,7 +57,7 @@ class Callers {
     });
   }
 
-  /** Every caller asks for one of this many keys. */
+  /** Starts one call per caller, spread over `keys` distinct keys. */
   ask(keys: number, prefix: string, timeoutMs = 5000): void {
     for (const [at, caller] of this.callers.entries()) {
       this.open++;
@@ -84,7 +84,7 @@ function requireWithin(stage: Stage, most: number): void {
 
 const coldStart: Directed = {
   name: "origin-cold-start",
-  rule: "PROTOCOL §C5 a load needs a permit, and nobody fails who has the time to wait",
+  rule: "PROTOCOL §C5 a load needs a permit, and callers wait for one until their deadline",
   script(stage) {
     open(stage, { origin_concurrency: "6" });
     const { origin } = stage.cluster;
@@ -92,7 +92,7 @@ const coldStart: Directed = {
     const crowd = new Callers(stage, 400);
     crowd.ask(200, "cold");
     const { busy, failed } = crowd.finish();
-    stage.demand(busy + failed === 0, "load", `${busy} callers got no turn, and ${failed} failed`);
+    stage.demand(busy + failed === 0, "load", `${busy} callers got no slot, and ${failed} failed`);
     stage.demand(origin.loads === 200, "load", `${origin.loads} loads of 200 keys`);
     requireWithin(stage, budgetOf(stage));
   },
@@ -108,7 +108,7 @@ const fewerThanNodes: Directed = {
     // More than one turn's work at each node.
     for (const round of [1, 2, 3, 4, 5]) crowd.ask(60, `turns-${round}`, 9000);
     const { busy, failed } = crowd.finish();
-    stage.demand(busy + failed === 0, "load", `${busy} callers got no turn, and ${failed} failed`);
+    stage.demand(busy + failed === 0, "load", `${busy} callers got no slot, and ${failed} failed`);
     requireWithin(stage, 1);
   },
 };
@@ -122,11 +122,11 @@ function changeAll(stage: Stage, begin: (shard: Shard) => void): void {
   stage.until("new epochs", () => shards.every(({ id, epoch }) => stage.shard(id).epoch > epoch));
 }
 
-/** Loads run while shards change, and their permits are free soon after their ends. */
+/** Loads run while shards change. Their permits must be released soon after they finish. */
 function loadsDuring(name: string, ...changes: readonly Change[]): Directed {
   return {
     name: `origin-loads-during-${name}`,
-    rule: "PROTOCOL §C5 a permit comes back with its load, wherever the end is reported",
+    rule: "PROTOCOL §C5 a permit is released when its load ends, whichever node learns of it",
     script(stage) {
       open(stage, { origin_concurrency: "30", origin_timeout: "20s" });
       // Only with two primaries does a merge take loads away from the node that has their permits.
@@ -212,7 +212,7 @@ const slow: Directed = {
 
 const silent: Directed = {
   name: "origin-never-answers",
-  rule: "PROTOCOL §C5 failed keys and their origin rest, and no failure is stored as an answer",
+  rule: "PROTOCOL §C5 failed keys and their origin back off, and no failure is cached",
   script(stage) {
     open(stage, { origin_concurrency: "6", origin_timeout: "500ms", ttl_grace: "1m" });
     const { origin } = stage.cluster;
@@ -220,13 +220,13 @@ const silent: Directed = {
     const crowd = new Callers(stage, 100);
     crowd.ask(100, "silent", 4000);
     const { absent, cached, loaded } = crowd.finish();
-    stage.demand(absent + cached + loaded === 0, "load", "a load that failed was an answer");
+    stage.demand(absent + cached + loaded === 0, "load", "a failed load returned a result");
     requireWithin(stage, budgetOf(stage));
     // Without backoff there would be six loads every half second.
     stage.demand(
       origin.loads < 40,
       "load",
-      `an origin that never answers got ${origin.loads} loads`,
+      `an unresponsive origin got ${origin.loads} loads`,
     );
     origin.loadMs = 20;
     backToNormal(stage, crowd);

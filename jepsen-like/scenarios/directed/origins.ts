@@ -166,7 +166,7 @@ class WriteListener {
     return this.#node.running?.process !== this.#process;
   }
 
-  /** Begins a write; the result has its response once there is one. */
+  /** Starts a write. The returned object receives the response. */
   begin(request: SetRequest): { answer: Executed | undefined } {
     const asked: { answer: Executed | undefined } = { answer: undefined };
     const { cache, clock, process } = this.#stage.running(this.#node);
@@ -188,7 +188,7 @@ class WriteListener {
 
 const overtakenWrite: Directed = {
   name: "write-through-overtaken",
-  rule: "PROTOCOL §14 if the written item cannot be stored, its key is killed before the answer",
+  rule: "PROTOCOL §14 if the written item cannot be stored, its key is invalidated before the reply",
   script(stage) {
     const fixture = new OriginFixture(stage).writeThrough();
     const { shard, primary, backups } = castOf(stage);
@@ -275,7 +275,7 @@ const repeatedWrite: Directed = {
 
 const lateCommit: Directed = {
   name: "origin-late-commit",
-  rule: "PROTOCOL §14 a commit is invalidated once readers see it, not when it stands in the log",
+  rule: "PROTOCOL §14 a commit is invalidated once readers see it, not when it appears in the log",
   script(stage) {
     const fixture = new OriginFixture(stage);
     const worker = fixture.follow(fixture.worker());
@@ -307,7 +307,7 @@ const lateBulk: Directed = {
 
 const deadWorker: Directed = {
   name: "origin-dead-worker",
-  rule: "PROTOCOL §14 a position of the log is confirmed after the receipts of all before it",
+  rule: "PROTOCOL §14 a position is confirmed once all earlier invalidations are acknowledged",
   script(stage) {
     const fixture = new OriginFixture(stage);
     const first = fixture.follow(fixture.worker());
@@ -439,7 +439,7 @@ function replaced(name: string, rule: string, isFollowed: boolean): Directed {
 
 const awayAndBack: Directed = {
   name: "origin-table-away-and-back",
-  rule: "PROTOCOL §14 changes that were skipped by another picture of the tables are not forgotten",
+  rule: "PROTOCOL §14 changes skipped under another schema snapshot are still invalidated",
   script(stage) {
     const fixture = new OriginFixture(stage);
     const first = fixture.follow(fixture.worker());
@@ -461,7 +461,7 @@ const awayAndBack: Directed = {
 
 const leftTooSoon: Directed = {
   name: "origin-left-too-soon",
-  rule: "PROTOCOL §14 a worker leaves no place in the log before the namespaces are cleared",
+  rule: "PROTOCOL §14 a worker saves no WAL position until the namespaces are invalidated",
   script(stage) {
     const fixture = new OriginFixture(stage);
     const first = fixture.follow(fixture.worker({ mayBeKept: false }));
@@ -481,7 +481,7 @@ const leftTooSoon: Directed = {
 /** Combines all faults, chosen by the seed. */
 const storm: Directed = {
   name: "origin-storm",
-  rule: "I25 whatever dies, lags or is restored: no old row stays in the cache",
+  rule: "I25 no stale row stays cached under crashes, lag and restores",
   script(stage) {
     const fixture = new OriginFixture(stage);
     const { random } = stage.cluster;
@@ -500,7 +500,7 @@ const storm: Directed = {
         const [lateMs, others] = [random.pick([0, 0, 30, 200]), random.pick([0, 0, 0, 5000])];
         fixture.database.commit(random.pick(keys), stage.value(), lateMs, others);
       }
-      // Replacing a table waits for the locks of those that still write it.
+      // Replacing a table waits for the locks of running writers.
       const isUnlocked = fixture.database.snapshot().running.size === 0;
       if (isUnlocked && random.chance(0.1)) {
         fixture.database.replaceTable(new Map(keys.map((key) => [key, stage.value()])));
@@ -540,17 +540,17 @@ export const originScenarios: readonly Directed[] = [
   firstStart,
   lostSlot,
   hiddenAtStart,
-  restored("origin-promoted", "PROTOCOL §14 a slot belongs to one history of the database", true),
+  restored("origin-promoted", "PROTOCOL §14 a slot belongs to one database timeline", true),
   restored(
     "origin-restored-disk",
-    "PROTOCOL §14 a log that ends before what was followed is another one",
+    "PROTOCOL §14 a WAL that ends before the consumed position is a different history",
     false,
   ),
   laggingReplica,
-  replaced("origin-table-replaced", "PROTOCOL §14 the worker watches which table it follows", true),
+  replaced("origin-table-replaced", "PROTOCOL §14 the worker detects a replaced table", true),
   replaced(
     "origin-table-replaced-unseen",
-    "PROTOCOL §14 a slot's name says by which picture of the tables its log was read",
+    "PROTOCOL §14 a slot's name identifies the schema snapshot that it was read with",
     false,
   ),
   awayAndBack,

@@ -50,7 +50,7 @@ export function settle(stage: Stage): void {
   stage.runFor(stage.fullLeaseMs + 100);
 }
 
-/** Whether the newest map has a node's present process among a shard's in-sync replicas. */
+/** Whether the node's current process is in the shard's in-sync set, by the newest map. */
 export function isInSync(stage: Stage, shard: number, node: SimNode): boolean {
   const member = node.running?.driver.member;
   return member !== undefined && hasMember(stage.shard(shard).inSync, member);
@@ -109,13 +109,13 @@ export function comeBack(stage: Stage, { shard, primary }: Cast, next: SimNode):
   stage.eventually("the old primary's return", () => last(primary) === last(next));
 }
 
-/** Frames with records of the shard. */
+/** Matches appends that carry records of the shard. */
 export function recordsOf(shard: number): (message: ReplicationMessage) => boolean {
   return (message) =>
     message.shard === shard && message.kind === "append" && message.records.length > 0;
 }
 
-/** Frames about the shard, of the given kinds, if any. */
+/** Matches messages about the shard, optionally only those of the given kinds. */
 export function aboutShard(
   shard: number,
   ...kinds: readonly ReplicationMessage["kind"][]
@@ -124,7 +124,7 @@ export function aboutShard(
     message.shard === shard && (kinds.length === 0 || kinds.includes(message.kind));
 }
 
-/** A bare request, and its response. */
+/** Holds the response to an unrecorded request once it arrives. */
 export type Asking = { answer: Attempt | undefined };
 
 /** Sends a request that is not recorded in the history. */

@@ -14,7 +14,7 @@ function ledBy(stage: Stage, node: SimNode): number {
 /** A machine is paused for longer than a lease, keeps all replicas, and continues. */
 const stoodStill: Directed = {
   name: "leadership-returns",
-  rule: "§7 a node that was away for a moment leads its share again",
+  rule: "§7 a node regains its share of primaries after a brief outage",
   script(stage) {
     const [node] = stage.others(stage.leader());
     if (node === undefined) return;
@@ -30,7 +30,7 @@ const stoodStill: Directed = {
 /** An operator wants all shards on one node. */
 const chosen: Directed = {
   name: "leadership-stays-where-wanted",
-  rule: "§7 a primary that somebody asked for stays",
+  rule: "§7 balancing does not move a manually chosen primary",
   script(stage) {
     const [node] = stage.others(stage.leader());
     if (node === undefined) return;
@@ -46,7 +46,7 @@ const chosen: Directed = {
     stage.runFor(15_000);
     for (const { id } of others) {
       const isThere = stage.primary(id) === node;
-      stage.demand(isThere, "I22", `shard ${id} left the node that was asked for`);
+      stage.demand(isThere, "I22", `shard ${id} left the chosen node`);
     }
   },
 };

@@ -17,7 +17,7 @@ import {
 import { castOfShard, isInSync, recordsOf } from "./parts.js";
 import type { Stage } from "./stage.js";
 
-/** `old` = all but the latest write. */
+/** `old` means all but the latest write. */
 type Survivors = "all" | "old" | "none";
 
 type Row = {

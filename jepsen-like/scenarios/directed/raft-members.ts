@@ -27,7 +27,7 @@ function bothHalves(stage: Stage): void {
   stage.runFor(200);
 }
 
-/** n4 got n3's vote without knowing it; without that vote no node can succeed n1. */
+/** n4 replaces n3 as a voter without learning of it. No node can succeed n1 without its vote. */
 function unawareVoter(stage: Stage): void {
   const [n1, n2, n3, n4] = [stage.node(1), stage.node(2), stage.node(3), stage.node(4)];
   const unaware = stage.drop({ from: n1, to: n4, raft: hasEntries });

@@ -9,7 +9,7 @@ import type { Stage } from "./stage.js";
 /** The maximum number of entries for a restart, and the number that the script proposes. */
 const entriesMax = 60;
 
-/** Ends the node's process and copies its disk; the returned function starts one on the copy. */
+/** Restarts the node and backs up its disk. The returned function restarts it from the backup. */
 function copied(stage: Stage, node: SimNode): () => void {
   stage.kill(node);
   const putBack = node.disk.copy();

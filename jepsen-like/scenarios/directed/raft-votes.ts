@@ -51,7 +51,7 @@ function rivals(stage: Stage): Rule {
   stage.drop({ from: n1, raft: isVote });
   const later = stage.drop({ from: n3, raft: isVote });
   stage.until("n2 campaigns", () => asksN1(n2));
-  // It must not tell n3 its term, nor start the next one.
+  // n2 must neither send its term to n3 nor start the next one.
   stage.pause(n2);
   later.discard();
   stage.until("n3 campaigns", () => asksN1(n3));

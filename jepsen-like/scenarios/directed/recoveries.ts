@@ -65,7 +65,7 @@ const lateRequest: Directed = {
 /** One old voter comes back with its disk, and does not know what happened. */
 const oldVoter: Directed = {
   name: "recovery-old-voter",
-  rule: "§11 a voter of the lost cluster is a stranger to the new one, until it comes back empty",
+  rule: "§11 a voter of the lost cluster is rejected by the new one until it rejoins empty",
   knobs: { nodes: 5, voters: 5 },
   script(stage) {
     const [from, stranger, ...lost] = stage.others();
@@ -74,18 +74,18 @@ const oldVoter: Directed = {
     loseCluster(stage, from, lost);
     for (const node of [from, stranger]) node.boot();
     const record = () => stage.cluster.control.newest.nodes.get(stranger.id);
-    stage.eventually("the end of the stranger", () => stranger.running === undefined);
+    stage.eventually("the old voter's exit", () => stranger.running === undefined);
     for (const node of lost) node.boot();
     stage.runFor(1000);
     stranger.boot();
-    stage.eventually("the stranger as a member", () => record()?.state === "ACTIVE");
+    stage.eventually("the old voter as a member", () => record()?.state === "ACTIVE");
   },
 };
 
-/** The old leader paused all the while, and continues as if nothing had happened. */
+/** The old leader is paused throughout the recovery, and then resumes. */
 const oldLeader: Directed = {
   name: "recovery-old-leader",
-  rule: "§11 a new generation lies above all terms of the lost one: no leader of then is heard",
+  rule: "§11 a recovered cluster starts above every old term, so old leaders are ignored",
   script(stage) {
     const [behind, ...others] = stage.others();
     if (behind === undefined) return;
