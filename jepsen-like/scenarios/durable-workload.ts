@@ -28,7 +28,7 @@ export function durableNamespace({ oneSlot, onLoss }: Pick<DurablePlan, "oneSlot
   return { name, config: { ...config, ...more } };
 }
 
-/** The list is kept in pages, and the reply is still short enough to be repeated. */
+/** Large enough for the list to be paged, and small enough for the reply to be replayed. */
 const listLength = 20;
 const elementLength = 120;
 const keyCount = 8;
@@ -39,12 +39,12 @@ const giveUpMs = 8000;
 type Client = {
   readonly id: number;
   sent: number;
-  /** What the list had at the last reply, and the log index before that request. */
+  /** The list at the last reply, and the log index before that request. */
   list: readonly number[];
   index: number;
   /** Numbers with an indeterminate outcome since then. */
   readonly doubtful: Set<number>;
-  /** Whether its last request was answered. */
+  /** Whether its last request got a reply. */
   isCurrent: boolean;
 };
 
@@ -93,7 +93,7 @@ export class DurableLoad {
     for (const client of this.#clients) this.#begin(client, () => undefined);
   }
 
-  /** After {@link askAll}. @param hadHazard whether anything happened that may lose writes */
+  /** Call after {@link askAll}. @param hadHazard whether anything happened that may lose writes */
   check(hadHazard: boolean): void {
     for (const { id, isCurrent } of this.#clients) {
       demand(isCurrent, "I22", () => `the last request of durable client ${id} has no reply`);

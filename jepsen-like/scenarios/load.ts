@@ -20,7 +20,7 @@ export type LoadOptions = {
   readonly cluster: SimCluster;
   readonly workload: MixedWorkload;
   readonly clients: number;
-  /** The id of the first of them; default: 1. Equal ids would share their requests' outcomes. */
+  /** The id of the first client (default 1). Clients with equal ids share deduplication state. */
   readonly firstClient?: number;
   /** Longest pause between two operations of a client, in true milliseconds. */
   readonly thinkMsMax: number;
@@ -97,14 +97,14 @@ export class Load {
     for (const one of [...this.#nearCaches, ...this.#loaders]) one.stop();
   }
 
-  /** How many clients still wait for a response, as text; undefined = none. */
+  /** Describes the clients that still wait for a response; undefined if there are none. */
   busy(): string | undefined {
     const all = [...this.#clients, ...this.#callers, ...this.#operators, ...this.#loaders];
     const busy = all.filter((one) => one.busy).length;
     return busy === 0 ? undefined : `${busy} clients and operators wait`;
   }
 
-  /** Names a watcher that does not have the newest map; undefined = none. */
+  /** Names a watcher that does not have the newest map, if any. */
   behind(): string | undefined {
     const newest = this.#cluster.control.newest.mapVersion;
     const late = this.#watchers.find(({ mapVersion }) => mapVersion !== newest);

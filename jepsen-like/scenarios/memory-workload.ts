@@ -49,7 +49,7 @@ export class MemoryLoad {
     this.#isStopped = true;
   }
 
-  /** I41 and I22 in a healed cluster: no node is overfilled, and the cache takes a large value. */
+  /** Checks I41 and I22 after healing: no node is out of memory, and a large write succeeds. */
   check(): void {
     const cluster = this.#cluster;
     let outcome: string | undefined;

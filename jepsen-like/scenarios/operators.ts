@@ -8,14 +8,13 @@ import { type AdminAction, type AdminOperation, operatorNamespaces } from "../ad
 export class OperatorWorkload {
   readonly #shards: number;
   #marks = 100_000;
-  /** The version in the last answer. */
+  /** The last observed version of each namespace. */
   readonly #versions = new Map<string, number>();
 
   constructor(shards: number) {
     this.#shards = shards;
   }
 
-  /** The next command. */
   next(random: Random): AdminAction {
     const name = random.pick(operatorNamespaces);
     const draw = random.float();

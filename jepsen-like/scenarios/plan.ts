@@ -105,7 +105,7 @@ export function planOf(seed: number, overrides: PlanOverrides = {}): Plan {
     plan = withFullNodes(plan);
   const isDurable = overrides.only === undefined && new Random(seed ^ 0xd07a).chance(0.4);
   const full = isDurable ? withDurable(plan) : plan;
-  // In most runs, no wait for a stopped node would ever end.
+  // With the default setting, the wait for a stopped node would outlast most runs.
   return random.chance(0.5) ? { ...full, returnWaitMs: random.pick([0, 2000, 6000]) } : full;
 }
 

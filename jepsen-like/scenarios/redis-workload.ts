@@ -138,7 +138,7 @@ export class RedisLoad {
     this.#isStopped = true;
   }
 
-  /** How many clients still wait for a reply, as text; undefined = none. */
+  /** Describes the clients that still wait for a reply; undefined if there are none. */
   busy(): string | undefined {
     return this.#busy === 0 ? undefined : `${this.#busy} Redis clients wait`;
   }

@@ -56,7 +56,7 @@ export function spreadOut(plan: Plan): Plan {
   };
 }
 
-/** Every other fault hits a whole region instead. */
+/** Replaces about half of the faults with region faults. */
 function withRegions(faults: readonly PlannedFault[], random: Random): readonly PlannedFault[] {
   return faults.map((fault) =>
     random.chance(0.5)

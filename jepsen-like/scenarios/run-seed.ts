@@ -97,7 +97,7 @@ class Run {
   readonly #counts: Record<string, number> = {};
   readonly #spans: FaultSpan[] = [];
   readonly #undo = new Set<() => void>();
-  /** Total time for which processes and machines paused: their knowledge of time grew old. */
+  /** Total time for which processes and machines were paused, by which shard clocks may lag. */
   #stoodStillMs = 0;
   /** Total time for which the network held messages back, to deliver them late. */
   #heldMs = 0;

@@ -54,14 +54,14 @@ const heatShare = 0.8;
 const pressShare = 0.6;
 /** Maximum length of a large value, characters. */
 const largeMax = 3000;
-/** Fraction of the increments whose first attempt the client gives up too soon. */
+/** Fraction of the increments whose first attempt the client abandons early. */
 const earlyTimeoutShare = 0.25;
 
 /** Chooses the next operation of any client. Values are unique over the run. */
 export class MixedWorkload implements Workload {
   readonly #knobs: WorkloadKnobs;
   readonly #total: number;
-  /** Whether reads may ask any replica. False if every operation must be linearizable. */
+  /** Whether reads may go to any replica. False if every operation must be linearizable. */
   readonly #anyReads: boolean;
   /** The last value read under each key, for the next cas. */
   readonly #read = new Map<string, { readonly value: string; readonly version: number }>();

@@ -188,7 +188,7 @@ class WriteListener {
 
 const overtakenWrite: Directed = {
   name: "write-through-overtaken",
-  rule: "PROTOCOL §14 if the written item cannot be stored, its key is invalidated before the reply",
+  rule: "PROTOCOL §14 a key whose write cannot be cached is invalidated before the reply",
   script(stage) {
     const fixture = new OriginFixture(stage).writeThrough();
     const { shard, primary, backups } = castOf(stage);

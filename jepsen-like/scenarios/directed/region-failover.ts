@@ -62,7 +62,7 @@ function setUp(stage: Stage, { regions = 2, link = "deletes", bytesMax }: Plan =
   };
 }
 
-/** Begins a fault in a region, and returns how to end it. */
+/** Injects a fault in a region, and returns a function that ends it. */
 function disturb({ links, client }: ReturnType<typeof setUp>, number: number): () => void {
   const region = links.region(number);
   const fault = links.world.random.pick(["cut", "cut", "kill", "worker"]);
@@ -114,7 +114,7 @@ const scripts: readonly Directed[] = [
   },
   {
     name: "client-repeats-changes",
-    rule: "§20 after a failover, a client first repeats what no link has delivered, and only that",
+    rule: "§20 after a failover, a client replays exactly the changes that no link has delivered",
     script(stage) {
       const { links, client, change, read, movesTo, finish } = setUp(stage);
       change("a", "set");

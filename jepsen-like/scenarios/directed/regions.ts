@@ -54,7 +54,7 @@ function isServedRemotely(stage: Stage, shard: number): boolean {
   return sides(stage).abroad.some((node) => stage.serves(node, shard));
 }
 
-/** The response to a caller that loads the value itself but takes a stale one meanwhile. */
+/** The status of a read that accepts stale values and takes no load lease. */
 export function takeStale(stage: Stage, shard: number, key: string): string {
   const node = stage.primary(shard);
   const how = { lease: "none", leaseMs: 0, waitMs: 0, acceptStale: true, near: false } as const;
@@ -65,7 +65,7 @@ export function takeStale(stage: Stage, shard: number, key: string): string {
 
 const followers: Directed = {
   name: "regions-cut-followers",
-  rule: "§13 no acknowledgement waits for a follower",
+  rule: "§13 no acknowledgement waits for a read replica",
   knobs: threeRegions(),
   script(stage) {
     const { home, abroad } = sides(stage);
@@ -89,7 +89,7 @@ const survives: Directed = {
     const killedAt = stage.now;
     for (const node of home) stage.kill(node);
     const isServed = () => [0, 1].every((shard) => isServedRemotely(stage, shard));
-    stage.eventually("heirs in another region", isServed, 10_000);
+    stage.eventually("primaries in another region", isServed, 10_000);
     const answers = keys.map((key) => stage.get(key, { at: abroad }));
     stage.demand(`${answers}` === `${values}`, "I10", `${answers} is left of ${values}`);
     // In-sync writes need a replica in a second region again.
@@ -107,7 +107,7 @@ const refused: Directed = {
     const { home, abroad } = sides(stage);
     const { shard, primary, backups } = castOf(stage);
     const [backup] = backups;
-    // The leader is at home: it must continue, so that the primary keeps its lease.
+    // The leader must be in the home region, so that the primary keeps its lease.
     stage.assume(home.includes(stage.leader()), "the leader is at home");
     for (const from of abroad) stage.drop({ from, to: primary, replication: aboutShard(shard) });
     const write = () =>
@@ -122,7 +122,7 @@ const refused: Directed = {
 
 const goesOn: Directed = {
   name: "regions-one-goes-on",
-  rule: "§13 after region_patience in-sync writes do without regions that are lost",
+  rule: "§13 after region_patience in-sync writes stop waiting for lost regions",
   knobs: threeRegions({ survive: "region", regionPatienceMs: 4000 }),
   script(stage) {
     stage.until("version 3", () => stage.cluster.control.newest.clusterVersion >= 3);
@@ -137,7 +137,7 @@ const goesOn: Directed = {
     stage.runFor(5000);
     for (let turn = 0; turn < 20; turn++) {
       const answer = write();
-      stage.demand(answer === "STORED", "I22", `after the patience, a write ended ${answer}`);
+      stage.demand(answer === "STORED", "I22", `after the timeout, a write ended ${answer}`);
       stage.runFor(200);
     }
     // Both regions are back: the guarantee holds again.
@@ -146,7 +146,7 @@ const goesOn: Directed = {
     stage.eventually("two regions", isWhole, 30_000);
     const { inSync } = stage.shard(0);
     const regions = new Set(inSync.map(({ node }) => stage.cluster.regionOf(node)));
-    stage.demand(regions.size > 1, "I10", "a region counts that has not caught up");
+    stage.demand(regions.size > 1, "I10", "a region is required before it caught up");
   },
 };
 
@@ -184,13 +184,13 @@ const unresolved: Directed = {
     acks.release();
     stage.runFor(60);
     const { ending } = begun.operation;
-    stage.demand(ending !== "ok", "I10", "a write was acknowledged by a set that is over");
+    stage.demand(ending !== "ok", "I10", "a write was acknowledged by an outdated in-sync set");
   },
 };
 
 const cutOff: Directed = {
   name: "regions-cut-off-refuses",
-  rule: "§13 a region that is cut off refuses writes at once instead of waiting for home",
+  rule: "§13 a partitioned region rejects writes at once instead of waiting for home",
   knobs: threeRegions(),
   script(stage) {
     const here = stage.region("us");
@@ -203,7 +203,7 @@ const cutOff: Directed = {
     stage.until("an answer", () => first.answer !== undefined);
     const knownAfterMs = stage.now - cutAt;
     stage.demand(knownAfterMs < 1000, "I22", `a write waited ${knownAfterMs} ms for a lost region`);
-    // It was in progress when the link was cut.
+    // It was in flight when the link was cut.
     const answer = answerText(first.answer);
     stage.demand(
       answer === "INDETERMINATE",
@@ -232,7 +232,7 @@ const cutOff: Directed = {
 
 const namedReplicas: Directed = {
   name: "regions-cut-off-is-named",
-  rule: "§13 who waits for all copies hears of those in a region that is cut off",
+  rule: "§13 wait=all reports unreachable replicas in a partitioned region",
   knobs: threeRegions(),
   script(stage) {
     const here = stage.region("us");
@@ -249,9 +249,9 @@ const namedReplicas: Directed = {
     const isComplete = answer?.kind === "receipt" && answer.complete;
     const any = { ...getRequest(key), readMode: "any" } as DataRequest;
     const answers = here.map((node) => answerText(call(stage, node, any)));
-    stage.assume(answers.includes("HIT"), "the region still answers reads of any age");
+    stage.assume(answers.includes("HIT"), "the region still serves stale reads");
     const text =
-      "an invalidation everywhere is complete, and a region that is cut off has the items";
+      "wait=all completed while a partitioned region still has the items";
     stage.demand(!isComplete, "I23", text);
     const own = send(stage, home, { ...what, wholeNamespace: true, wait: "REGION", region: "us" });
     stage.until("an answer", () => own.answer !== undefined);
@@ -261,7 +261,7 @@ const namedReplicas: Directed = {
 
 const namedWithoutHome: Directed = {
   name: "cut-off-copy-is-named",
-  rule: "§9 where reads of any age are usual, who waits for all hears of a copy that is cut off",
+  rule: "§9 with read_mode=any, wait=all reports a partitioned replica",
   script(stage) {
     const leader = stage.leader();
     const [apart = leader] = stage.others(leader);
@@ -281,8 +281,8 @@ const namedWithoutHome: Directed = {
       stage.until("an answer", () => asking.answer !== undefined);
       return asking.answer?.kind === "receipt" && asking.answer.complete;
     };
-    stage.demand(!isComplete("lax"), "I23", "it is complete while a copy may answer old values");
-    stage.demand(isComplete("tagged"), "I22", "a copy that answers nothing is waited for");
+    stage.demand(!isComplete("lax"), "I23", "it completed while a replica may serve stale values");
+    stage.demand(isComplete("tagged"), "I22", "it waited for a replica that serves no reads");
   },
 };
 
@@ -308,7 +308,7 @@ function foundBy(reply: DataReply): string {
 
 const nearAtEveryListener: Directed = {
   name: "regions-read-mode-at-every-door",
-  rule: "§13 reads that name no mode follow their namespace's, and show nobody its own past",
+  rule: "§13 reads default to their namespace's mode, with read-your-writes consistency",
   knobs: threeRegions(),
   script(stage) {
     stage.until("version 3", () => stage.cluster.control.newest.clusterVersion >= 3);
@@ -345,7 +345,7 @@ const nearAtEveryListener: Directed = {
       for (const read of reads) {
         const { answer, tookMs } = ask(read);
         stage.demand(answer === "HIT", "I22", `a ${read.kind} at ${node.id} finds ${answer}`);
-        stage.demand(tookMs < 40, "I22", `a ${read.kind} took ${tookMs} ms, as far as home`);
+        stage.demand(tookMs < 40, "I22", `a ${read.kind} took ${tookMs} ms, so it was remote`);
       }
       // The replicas nearby do not learn of it yet.
       const late = stage.region("us").map((to) => stage.drop({ to, replication: aboutShard(0) }));
@@ -383,7 +383,7 @@ const votesGoHome: Directed = {
       const { voters } = stage.running(stage.leader()).driver.raftStatus().membership;
       return voters.filter(({ id }) => nodes.some((node) => node.id === id)).length;
     };
-    stage.eventually("a vote at home", () => votersAt(home) > 0, 20_000);
+    stage.eventually("a voter at home", () => votersAt(home) > 0, 20_000);
     stage.eventually("a leader at home", () => home.includes(stage.leader()), 20_000);
     for (const region of ["us", "ap"]) {
       const here = stage.region(region);
@@ -399,7 +399,7 @@ const votesGoHome: Directed = {
 
 const deadHome: Directed = {
   name: "regions-dead-home-is-no-cut",
-  rule: "§13 a region is not cut off while another one answers, even if all primaries are silent",
+  rule: "§13 a region is not partitioned while another responds, even if no primary does",
   knobs: threeRegions({ survive: "region" }),
   script(stage) {
     const { home, abroad } = sides(stage);
@@ -407,7 +407,7 @@ const deadHome: Directed = {
     stage.runFor(1500);
     for (const node of abroad) {
       const isWrong = stage.running(node).driver.isCutOff();
-      stage.demand(!isWrong, "I22", `${node.id} refuses what the next primary could answer`);
+      stage.demand(!isWrong, "I22", `${node.id} wrongly considers itself partitioned`);
     }
   },
 };
@@ -420,13 +420,13 @@ function followersIn(stage: Stage, region: string, shard: number) {
   stage.eventually("two followers", () => count() === nodes.length);
   const last = (node: SimNode) => node.running?.driver.shard(shard as never)?.replica.last();
   const isCaughtUp = () => nodes.every((node) => last(node) === last(stage.primary(shard)));
-  stage.eventually("followers that have everything", isCaughtUp);
+  stage.eventually("caught-up read replicas", isCaughtUp);
   return { nodes, isLevel: isCaughtUp };
 }
 
 const onceAcross: Directed = {
   name: "regions-values-cross-once",
-  rule: "§13 each value crosses the ocean to a region once, however many followers it has",
+  rule: "§13 each value is sent to a region once, however many read replicas it has",
   knobs: threeRegions({ followers: 2 }),
   script(stage) {
     const { nodes, isLevel } = followersIn(stage, "us", 0);
@@ -440,13 +440,13 @@ const onceAcross: Directed = {
       stage.eventually("the value in every region", isLevel, 1000);
     }
     const times = crossed.reduce((sum, { seen }) => sum + seen, 0);
-    stage.demand(times <= 6, "I22", `5 values crossed the ocean ${times} times`);
+    stage.demand(times <= 6, "I22", `5 values crossed the WAN ${times} times`);
   },
 };
 
 const relayLost: Directed = {
   name: "regions-relay-lost",
-  rule: "§13 a copy that no longer gets what another one passes on has it from the primary soon",
+  rule: "§13 a replica falls back to the primary when its relay stops forwarding",
   knobs: threeRegions({ followers: 2 }),
   script(stage) {
     const { nodes, isLevel } = followersIn(stage, "us", 0);
@@ -475,7 +475,7 @@ const relayLost: Directed = {
 
 const timeouts: Directed = {
   name: "regions-short-cut",
-  rule: "§13 a region that is cut off for a short time loses nothing",
+  rule: "§13 a brief region partition loses no data",
   knobs: threeRegions(),
   script(stage) {
     const { home, abroad } = sides(stage);
@@ -486,7 +486,7 @@ const timeouts: Directed = {
     stage.mend(home, abroad);
     stage.eventually("home", () => home.some((node) => stage.serves(node, 0)));
     const answer = stage.get(key);
-    stage.demand(answer === value, "I10", `${key} is ${answer} after a short cut`);
+    stage.demand(answer === value, "I10", `${key} is ${answer} after a brief partition`);
   },
 };
 
@@ -530,18 +530,18 @@ const oneLink: Directed = {
 
 const heardByOthers: Directed = {
   name: "regions-heard-by-others",
-  rule: "§13 no shard begins empty while somebody whom the leader reaches hears a copy of it",
+  rule: "§13 a shard is never reset while a replica is reachable, even indirectly",
   knobs: threeRegions({ regionPatienceMs: 3000 }),
   script(stage) {
     const key = stage.keyIn(0);
     const { value } = cutLeaderFromHome(stage, key);
-    // Prevent elections meanwhile.
+    // Prevent leadership transfers meanwhile.
     stage.drop({ raft: ({ kind }) => kind === "timeoutNow" });
     stage.runFor(25_000);
     stage.mend(stage.region("eu"), stage.region("us"));
     stage.eventually("a primary", () => stage.others().some((node) => stage.serves(node, 0)));
     const answer = stage.get(key);
-    stage.demand(answer === value, "I31", `${key} is ${answer}, although Asia heard its copies`);
+    stage.demand(answer === value, "I31", `${key} is ${answer}, although Asia reached a replica`);
   },
 };
 
@@ -576,14 +576,14 @@ function deleteAndVanish(stage: Stage, key: string): void {
   stage.assume(ending === "ok", "home acknowledges a delete");
   stage.cut(home, abroad);
   for (const rule of rules) rule.discard();
-  stage.eventually("a follower that leads", () => isServedRemotely(stage, 0), 30_000);
+  stage.eventually("a promoted read replica", () => isServedRemotely(stage, 0), 30_000);
 }
 
 const lossy = threeRegions({ regionPatienceMs: 3000, onHomeLost: "stale" });
 
 const stale: Directed = {
   name: "regions-home-lost",
-  rule: "§13 where a follower takes over, every item is stale at first",
+  rule: "§13 all items are stale after a read replica is promoted",
   knobs: lossy,
   script(stage) {
     const key = stage.keyIn(0);
@@ -597,7 +597,7 @@ const stale: Directed = {
 
 const returned: Directed = {
   name: "regions-home-returns",
-  rule: "§13 copies of a lost region name the invalidations that only they have",
+  rule: "§13 copies of a lost region report the invalidations that only they have",
   knobs: lossy,
   script(stage) {
     const key = stage.keyIn(0);

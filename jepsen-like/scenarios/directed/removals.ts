@@ -16,7 +16,7 @@ export function remove(stage: Stage, node: SimNode): void {
   const record = () => stage.cluster.control.newest.nodes.get(node.id);
   stage.drain(node);
   for (let asked = 0; record()?.state !== "GONE"; asked++) {
-    if (asked > askedMax) throw new Error(`${node.id} is not struck off, but ${record()?.state}`);
+    if (asked > askedMax) throw new Error(`${node.id} is not removed, but ${record()?.state}`);
     stage.setNodeState(node, "GONE");
     stage.runFor(retryMs);
   }
@@ -47,12 +47,12 @@ const returns: Directed = {
 /** No message about the removal reached the node, and afterwards no other node contacts it. */
 const unreachable: Directed = {
   name: "removed-while-unreachable",
-  rule: "§3 a node hears that it was removed, however late",
+  rule: "§3 a node learns of its removal, however late",
   knobs,
   script(stage) {
     const node = stage.node(2);
     stage.cut([node], stage.others(node));
-    stage.eventually("the node cut off by decision", () => {
+    stage.eventually("the node's fencing", () => {
       return stage.cluster.control.newest.nodes.get(node.id)?.state === "FENCED";
     });
     remove(stage, node);
@@ -65,7 +65,7 @@ const unreachable: Directed = {
 /** There is no other voter that it could hand the leadership to. */
 const onlyVoter: Directed = {
   name: "removed-only-voter",
-  rule: "§3 a removed node votes until another does in its place",
+  rule: "§3 a removed node keeps voting until it is replaced",
   knobs: { nodes: 4, voters: 1 },
   script(stage) {
     const node = stage.node(1);

@@ -33,13 +33,13 @@ function sessionGet(key: string, ...seen: readonly Sequence[]): GetRequest {
   return { kind: "get", namespace: "strict", key: utf8(key), readMode: "session", seen };
 }
 
-/** The value in an attempt's response; undefined = none. */
+/** The value in an attempt's response, if any. */
 function valueIn(attempt: Attempt): string | undefined {
   const reply = attempt.kind === "reply" ? attempt.reply : undefined;
   return reply?.kind === "get" && reply.status === "HIT" ? fromUtf8(reply.value) : undefined;
 }
 
-/** The node that answered an attempt. */
+/** The role of the replica that served a read. */
 function roleOf(attempt: Attempt): string | undefined {
   const reply = attempt.kind === "reply" ? attempt.reply : undefined;
   return reply?.kind === "get" ? reply.servedBy.role : undefined;
@@ -51,18 +51,18 @@ function untilServedLocally(stage: Stage, replica: SimNode, key: string): void {
     if (roleOf(call(stage, replica, boundedGet(key))) === "backup") return;
     stage.runFor(20);
   }
-  stage.assume(false, `${replica.id} answers a bounded read by itself`);
+  stage.assume(false, `${replica.id} serves a bounded read locally`);
 }
 
 /** Asserts that a bounded read after `maxStalenessMs` does not return the old value. */
 function requireNew(stage: Stage, replica: SimNode, key: string, old: string): void {
   const value = valueIn(call(stage, replica, boundedGet(key)));
-  stage.demand(value !== old, "I19", `${replica.id} still says ${old}, which is too old`);
+  stage.demand(value !== old, "I19", `${replica.id} still returns ${old}, which is too old`);
 }
 
 const age: Directed = {
   name: "bounded-read-age",
-  rule: "§9 a bounded read is no older than it says, whoever answers",
+  rule: "§9 a bounded read respects its staleness bound on any replica",
   script(stage) {
     const { shard, primary, backups } = castOf(stage);
     const [replica] = backups;
@@ -79,7 +79,7 @@ const age: Directed = {
 
 const asked: Directed = {
   name: "bounded-read-asked-before",
-  rule: "§9 the age counts from before the copy asked the primary",
+  rule: "§9 staleness is measured from before the replica's request",
   script(stage) {
     const { shard, primary, backups } = castOf(stage);
     const [replica] = backups;
@@ -87,7 +87,7 @@ const asked: Directed = {
     const old = stage.set(key, { at: [primary] });
     untilServedLocally(stage, replica, key);
     const answers = stage.hold({ from: primary, to: replica, kind: "answer" });
-    stage.until("an answer on its way", () => answers.held.length > 0);
+    stage.until("a response in flight", () => answers.held.length > 0);
     stage.drop({ from: primary, to: replica, replication: aboutShard(shard) });
     stage.set(key, { at: [primary] });
     stage.runFor(maxStalenessMs);
@@ -98,7 +98,7 @@ const asked: Directed = {
 
 const behind: Directed = {
   name: "bounded-read-behind",
-  rule: "§13 only a copy that has the primary's position is as new as the answer",
+  rule: "§13 a freshness proof applies only once the replica reaches the primary's position",
   script(stage) {
     const { shard, primary, backups } = castOf(stage);
     const [replica] = backups;
@@ -114,7 +114,7 @@ const behind: Directed = {
 
 const asleep: Directed = {
   name: "bounded-read-asleep",
-  rule: "§13 the age counts on both clocks of the copy",
+  rule: "§13 staleness is measured on both the monotonic and the wall clock",
   script(stage) {
     const { shard, primary, backups } = castOf(stage);
     const [replica] = backups;
@@ -133,7 +133,7 @@ const asleep: Directed = {
 
 const leftBehind: Directed = {
   name: "bounded-read-left-behind",
-  rule: "§13 a node that no longer leads a shard says so to whoever still believes it",
+  rule: "§13 a former primary reports that it no longer serves the shard",
   script(stage) {
     const { shard, leader, primary, backups } = castOf(stage);
     const [replica] = backups;
@@ -151,7 +151,7 @@ const leftBehind: Directed = {
 
 const ownPast: Directed = {
   name: "copy-read-own-write",
-  rule: "§13 a client never reads its own past from a copy",
+  rule: "§13 replica reads preserve read-your-writes consistency",
   script(stage) {
     const { shard, primary, backups } = castOf(stage);
     const [replica] = backups;
@@ -171,7 +171,7 @@ const fiveNodes = { nodes: 5, shards: 16, settings: { ...settingsForLease(1000),
 
 const deposed: Directed = {
   name: "bounded-read-deposed",
-  rule: "§9 a primary says how far it is, then checks its lease",
+  rule: "§9 a primary reads its position, then checks its lease",
   knobs: fiveNodes,
   script(stage) {
     const outside = ["n4", "n5"];
@@ -205,7 +205,7 @@ function writeUnreplicated(stage: Stage, primary: SimNode, key: string, value: s
 
 const ownWrites: Directed = {
   name: "session-read-own-write",
-  rule: "§9 a copy behind a session's token does not answer it",
+  rule: "§9 a copy behind a session's token does not serve the read",
   script(stage) {
     const { shard, primary, backups } = castOf(stage);
     const [replica] = backups;
@@ -221,7 +221,7 @@ const ownWrites: Directed = {
 
 const lost: Directed = {
   name: "session-write-lost",
-  rule: "§9 a session whose write a failover lost is told so",
+  rule: "§9 a session whose write a failover lost gets an error",
   script(stage) {
     const { shard, primary } = castOf(stage);
     const key = stage.keyIn(shard, "bare");
@@ -232,13 +232,13 @@ const lost: Directed = {
     stage.kill(primary);
     const next = successor(stage, shard, primary);
     const answer = answerText(call(stage, next, sessionGet(key, seen)));
-    stage.demand(answer === "WRITE_LOST", "I18", `a lost write is answered with ${answer}`);
+    stage.demand(answer === "WRITE_LOST", "I18", `a lost write is reported as ${answer}`);
   },
 };
 
 const wroteSince: Directed = {
   name: "session-write-after-lost",
-  rule: "§9 a session is told of a lost write also when it has written since",
+  rule: "§9 a lost write is reported even if the session has written since",
   script(stage) {
     const { shard, primary } = castOf(stage);
     const [key, other] = [stage.keyIn(shard, "bare"), stage.keyIn(shard, "other")];
@@ -251,13 +251,13 @@ const wroteSince: Directed = {
     const next = successor(stage, shard, primary);
     token.note(slots, writeUnreplicated(stage, next, other, "there"));
     const answer = answerText(call(stage, next, sessionGet(key, ...token.all(slotOf(utf8(key))))));
-    stage.demand(answer === "WRITE_LOST", "I18", `a lost write is answered with ${answer}`);
+    stage.demand(answer === "WRITE_LOST", "I18", `a lost write is reported as ${answer}`);
   },
 };
 
 const notYetLost: Directed = {
   name: "session-lost-by-deposed",
-  rule: "§9 only a primary with a lease may say that a write is lost",
+  rule: "§9 only a primary with a lease may report that a write is lost",
   script(stage) {
     const { shard, primary } = castOf(stage);
     const key = stage.keyIn(shard, "bare");
@@ -266,7 +266,7 @@ const notYetLost: Directed = {
     const next = successor(stage, shard, primary);
     const seen = writeUnreplicated(stage, next, key, "there");
     const answer = answerText(call(stage, primary, sessionGet(key, seen)));
-    stage.demand(answer !== "WRITE_LOST", "I18", "a deposed primary calls a write lost");
+    stage.demand(answer !== "WRITE_LOST", "I18", "a deposed primary reported a lost write");
   },
 };
 

@@ -10,7 +10,7 @@ import type { Stage } from "./stage.js";
 /** Two replicas of every shard: a primary and one backup. */
 const twoReplicas = { settings: { ...settingsForLease(1000), copies: 2 } };
 
-/** A replica that the primary removed from the set, and the rule that keeps it from coming back. */
+/** Forces the backup out of the in-sync set. Returns the rule that keeps it out. */
 function removeFromInSync(stage: Stage, shard: number, primary: SimNode, backup: SimNode) {
   const rule = stage.drop({ from: primary, to: backup, replication: aboutShard(shard) });
   stage.set(stage.keyIn(shard, "alone"), { at: [primary] });
@@ -62,7 +62,7 @@ function comeBack(stage: Stage, shard: number, primary: SimNode, backup: SimNode
 
 const behind: Directed = {
   name: "replication-addition-behind",
-  rule: "§5 a copy is added once it acked what was last when it began to count",
+  rule: "§5 a candidate is proposed once it has acked all earlier records",
   knobs: twoReplicas,
   script(stage) {
     const { shard, primary, backups } = castOf(stage);
@@ -74,7 +74,7 @@ const behind: Directed = {
 
 const gap: Directed = {
   name: "replication-addition-gap",
-  rule: "§5 a copy counts as needed before it is proposed",
+  rule: "§5 acks wait for a candidate before it is proposed",
   knobs: twoReplicas,
   script(stage) {
     const { shard, primary, backups } = castOf(stage);
@@ -113,7 +113,7 @@ const late: Directed = {
 
 const restarted: Directed = {
   name: "replication-restarted-empty",
-  rule: "§2 a restarted process is another one: its copy is gone and counts for nothing",
+  rule: "§2 a restarted process is a new incarnation, so its old replica is no longer in sync",
   script(stage) {
     const { shard, primary } = castOf(stage);
     const key = stage.keyIn(shard);
@@ -130,7 +130,7 @@ const restarted: Directed = {
 /** The primary receives only the leader's identity. It can still send, so its proposals commit. */
 const deaf: Directed = {
   name: "replication-deaf-shrink",
-  rule: "§5 only a primary that is confirmed itself goes on without a copy",
+  rule: "§5 only a primary with a confirmed lease removes a replica",
   knobs: twoReplicas,
   script(stage) {
     const { shard, primary } = castOf(stage);
@@ -141,9 +141,9 @@ const deaf: Directed = {
     }
     stage.drop({ to: primary, raft: ({ kind }) => kind === "append" || kind === "snapshotChunk" });
     const served = () => stage.others(primary).some((node) => stage.serves(node, shard));
-    stage.eventually("an heir of a deaf primary", served, 2 * stage.fullLeaseMs + 500);
+    stage.eventually("a failover", served, 2 * stage.fullLeaseMs + 500);
     const answer = stage.get(key, { at: stage.others(primary) });
-    stage.demand(answer === value, "I10", `${key} is ${answer} after its primary went deaf`);
+    stage.demand(answer === value, "I10", `${key} is ${answer} after a one-way partition`);
   },
 };
 

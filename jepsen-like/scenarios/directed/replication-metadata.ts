@@ -39,7 +39,7 @@ const evictByRecord: Directed = {
 
 const timeBehind: Directed = {
   name: "replication-shard-time-behind",
-  rule: "§5 a new primary goes on from the shard's time, however young its copy is",
+  rule: "§5 a new primary continues from the shard's time, even if its replica is new",
   script(stage) {
     const { shard, backups } = castOf(stage);
     const [successor] = backups;
@@ -55,7 +55,7 @@ const timeBehind: Directed = {
 
 const timeAhead: Directed = {
   name: "replication-shard-time-ahead",
-  rule: "§5 a copy follows the primary's time, also where that fell behind its own",
+  rule: "§5 a replica adopts the current primary's time, even if it is earlier",
   script(stage) {
     const { shard, primary, backups } = castOf(stage);
     for (let sleep = 0; sleep < 3; sleep++) {

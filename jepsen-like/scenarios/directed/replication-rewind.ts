@@ -22,7 +22,7 @@ const quietLeader = { nodes: 4, voters: 1, shards: 8 };
 
 const lostSuffix: Directed = {
   name: "replication-lost-suffix",
-  rule: "§6.5 a deposed primary gives up what only it had, and nothing else",
+  rule: "§6.5 a deposed primary rolls back exactly its unreplicated records",
   script(stage) {
     const cast = castOf(stage);
     const { shard, primary } = cast;
@@ -58,7 +58,7 @@ const lostOverwrite: Directed = {
     });
     comeBack(stage, cast, next);
     const value = stage.get(loose.key, loose);
-    stage.demand(value === undefined, "I20", `${value} was overwritten by what is lost`);
+    stage.demand(value === undefined, "I20", `${value} was overwritten by a lost write`);
     const loss = () => stage.cluster.control.newest.losses.find((one) => one.shard === shard);
     const isCounted = comes(stage, () => loss()?.lostCount !== "unknown", 3000);
     const count = loss()?.lostCount;
@@ -84,7 +84,7 @@ function promoteTheShorter(stage: Stage, { shard, primary, backups }: Cast, act:
 
 const interrupted: Directed = {
   name: "replication-rewind-interrupted",
-  rule: "§6.5 a copy that rewinds throws nothing away: it may yet be the only one",
+  rule: "§6.5 a rewinding replica discards nothing, since it may still be promoted",
   knobs: quietLeader,
   script(stage) {
     const { shard, key, longer, shorter } = diverged(stage);
@@ -117,7 +117,7 @@ const acks: Directed = {
 
 const horizon: Directed = {
   name: "replication-rewind-horizon",
-  rule: "§6.5 a copy switches only once its stream has reached where the answers were read",
+  rule: "§6.5 a replica switches only once its stream reaches the rewind horizon",
   knobs: quietLeader,
   script(stage) {
     const { shard, key, longer, shorter } = diverged(stage);

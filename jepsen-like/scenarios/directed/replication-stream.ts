@@ -47,7 +47,7 @@ function requireUnacked(stage: Stage, { primary, backup, shard }: Pair): void {
 
 const lostFrame: Directed = {
   name: "stream-lost-frame",
-  rule: "§5 stream: no answer counts for a frame that was lost between two others",
+  rule: "§5 stream: no ack covers a frame that was lost between two others",
   knobs,
   script(stage) {
     const pair = pairOf(stage);
@@ -57,7 +57,7 @@ const lostFrame: Directed = {
     // The response to the first frame may wait for the next tick, so try several times.
     for (let round = 1; round <= 3; round++) {
       beginSet(stage, pair, beside, "loose");
-      stage.until("a frame that nobody waits for", () => arriving.seen === 2 * round - 1);
+      stage.until("an asynchronous frame", () => arriving.seen === 2 * round - 1);
       const { seen } = lost;
       beginSet(stage, pair, shard);
       stage.until("a lost frame", () => lost.seen > seen);
@@ -69,7 +69,7 @@ const lostFrame: Directed = {
 
 const lateAnswer: Directed = {
   name: "stream-late-answer",
-  rule: "§5 stream: an answer counts for its frames, not for what was sent since",
+  rule: "§5 stream: an ack covers only its own frames, not later ones",
   knobs,
   script(stage) {
     const pair = pairOf(stage);
@@ -77,7 +77,7 @@ const lateAnswer: Directed = {
     const late = stage.hold({ from: backup, to: primary, replication: aboutShard(shard, "ack") });
     const before = lastAt(stage, backup, shard);
     beginSet(stage, pair, shard);
-    stage.until("its answer", () => lastAt(stage, backup, shard) > before && late.seen > 0);
+    stage.until("its ack", () => lastAt(stage, backup, shard) > before && late.seen > 0);
     const lost = stage.drop({ from: primary, to: backup, replication: recordsOf(shard) });
     beginSet(stage, pair, shard);
     stage.until("a lost frame", () => lost.seen > 0);
@@ -88,7 +88,7 @@ const lateAnswer: Directed = {
 
 const exception: Directed = {
   name: "stream-exception",
-  rule: "§5 stream: an answer names the appends of its frame that were not applied",
+  rule: "§5 stream: an ack lists the appends of its frame that were not applied",
   knobs,
   script(stage) {
     const pair = pairOf(stage);

@@ -36,7 +36,7 @@ function loseSuffix(stage: Stage, { shard, primary }: Cast, act: () => void): vo
 
 const write: Directed = {
   name: "replication-unacked-write",
-  rule: "§5 an in-sync write, a read of it and its repetition wait for every in-sync copy",
+  rule: "§5 an in-sync write, a read of it and its retry wait for every in-sync copy",
   script(stage) {
     const { shard, primary, backups } = castOf(stage);
     const key = stage.keyIn(shard);
@@ -56,7 +56,7 @@ const write: Directed = {
 
 const remove: Directed = {
   name: "replication-unacked-delete",
-  rule: "§5 a delete, and the miss that it makes, wait for every in-sync copy",
+  rule: "§5 a delete, and the resulting miss, wait for every in-sync copy",
   script(stage) {
     const cast = castOf(stage);
     const { shard, primary } = cast;
@@ -73,7 +73,7 @@ const remove: Directed = {
 
 const add: Directed = {
   name: "replication-unacked-add",
-  rule: "§5 the answer that a condition does not hold waits for the record behind it",
+  rule: "§5 a failed condition's reply waits for the record behind it",
   script(stage) {
     const cast = castOf(stage);
     const { shard, primary } = cast;
@@ -124,11 +124,11 @@ const minInSync: Directed = {
     stage.demand(
       answerText(second) === "INDETERMINATE",
       "I11",
-      `a copy left, told ${answerText(second)}`,
+      `a copy left, got ${answerText(second)}`,
     );
     const third = call(stage, primary, request);
     const isRefused = answerText(third) === "NOT_ENOUGH_REPLICAS";
-    stage.demand(isRefused, "I11", `too few copies, told ${answerText(third)}`);
+    stage.demand(isRefused, "I11", `too few replicas, got ${answerText(third)}`);
   },
 };
 
@@ -146,7 +146,7 @@ const inherited: Directed = {
     stage.kill(primary);
     const late = stage.drop({ from: ahead, to: behind, replication: aboutShard(shard) });
     const next = successor(stage, shard, primary);
-    stage.assume(next === ahead, "the longest copy follows");
+    stage.assume(next === ahead, "the most advanced replica is promoted");
     send(stage, next, { kind: "data", request: getRequest(key), epoch: 0 });
     stage.runFor(100);
     late.discard();

@@ -8,12 +8,12 @@ import type { Stage } from "./stage.js";
 /** Stops all nodes at once, as in a cluster shutdown. */
 export function stopAll(stage: Stage): void {
   for (const node of stage.others()) node.close();
-  stage.until("the end of all", () => stage.others().every(({ running }) => !running));
+  stage.until("the shutdown", () => stage.others().every(({ running }) => !running));
 }
 
 const wholeCluster: Directed = {
   name: "restart-of-all",
-  rule: "§12 a cluster that was stopped has all that it had, and has lost nothing",
+  rule: "§12 a graceful restart of the whole cluster loses no data",
   script(stage) {
     const { shards } = stage.cluster.control.newest;
     const values = shards.map(({ id }) => stage.set(stage.keyIn(id)));
@@ -38,7 +38,7 @@ function isServed(stage: Stage, id: number): boolean {
 /** One node restarts while the others keep serving. It needs only the writes that it missed. */
 const oneNode: Directed = {
   name: "restart-of-one",
-  rule: "§12 a copy that comes back is fed what it missed, not everything anew",
+  rule: "§12 a restarted replica catches up incrementally, without a full sync",
   script(stage) {
     const [node, ...others] = stage.others().reverse();
     if (node === undefined) return;
@@ -65,7 +65,7 @@ function fullSyncs(stage: Stage): number {
  */
 const oldFiles: Directed = {
   name: "restart-with-old-files",
-  rule: "§12 copies count only for the process that the shard still names",
+  rule: "§12 a checkpoint counts only if the shard still lists the process that wrote it",
   script(stage) {
     stage.set(stage.keyIn(0));
     stopAll(stage);
@@ -84,7 +84,7 @@ const oldFiles: Directed = {
 /** The only node with the last write is slow to load its checkpoint, so the others must wait. */
 const longestTail: Directed = {
   name: "restart-awaits-the-tail",
-  rule: "§12 who follows has all that the last primary had, as long as that may still come",
+  rule: "§12 promotion waits while the last primary's final records may still arrive",
   script(stage) {
     const { id } = stage.shardOffLeader();
     const primary = stage.primary(id);
@@ -107,7 +107,7 @@ const longestTail: Directed = {
 /** While the cluster was down the database has changed, and no invalidation could be sent. */
 const longOutage: Directed = {
   name: "restart-after-an-outage",
-  rule: "§12 after a long stop items count as stale until they are loaded anew",
+  rule: "§12 after a long outage, items are stale until they are reloaded",
   script(stage) {
     const key = stage.keyIn(0);
     const namespace = "tagged";
@@ -124,12 +124,12 @@ const longOutage: Directed = {
 /** An unreadable file is discarded, and the other nodes' data is used. */
 const damagedFiles: Directed = {
   name: "restart-with-damage",
-  rule: "§12 a node whose copies are damaged begins empty, and is given what others have",
+  rule: "§12 a node with a damaged checkpoint starts empty and syncs from the others",
   script(stage) {
     const [node] = stage.others();
     const values = stage.cluster.control.newest.shards.map(({ id }) => stage.set(stage.keyIn(id)));
     stopAll(stage);
-    stage.assume(node?.disk.damageCheckpoint() === true, "it kept copies");
+    stage.assume(node?.disk.damageCheckpoint() === true, "it has a checkpoint");
     stage.cluster.bootAll();
     stage.eventually("all shards", () => values.every((_, id) => isServed(stage, id)));
     for (const [id, value] of values.entries()) {
@@ -141,7 +141,7 @@ const damagedFiles: Directed = {
 /** The disks hang. */
 const silentDisks: Directed = {
   name: "restart-with-silent-disks",
-  rule: "§12 nobody waits for ever for copies that are read",
+  rule: "§12 the wait for loading checkpoints is bounded",
   script(stage) {
     stage.set(stage.keyIn(0));
     stopAll(stage);
@@ -155,7 +155,7 @@ const silentDisks: Directed = {
 /** The last primary dies before it has read its replica, which alone has the last write. */
 const lostTail: Directed = {
   name: "restart-without-the-tail",
-  rule: "§12 who follows without all that the last primary had follows with a loss",
+  rule: "§12 promoting a replica without the last primary's final records is recorded as loss",
   script(stage) {
     const { id } = stage.shardOffLeader();
     const primary = stage.primary(id);
@@ -200,7 +200,7 @@ const slowSeal: Directed = {
 /** The registration of a process that has ended arrives while the next one reads its replicas. */
 const lateRegistration: Directed = {
   name: "restart-registered-late",
-  rule: "§12 a process that is replaced while it reads its copies reads no more",
+  rule: "§12 a replaced process stops loading its checkpoints",
   script(stage) {
     const [node] = stage.others(stage.leader());
     if (node === undefined) return;
@@ -238,7 +238,7 @@ const lateRegistration: Directed = {
 /** A successor exits while it waits for the lease of the former primary, which is still running. */
 const waitingSuccessor: Directed = {
   name: "restart-while-waiting",
-  rule: "§6.4 a successor that comes back does not shorten the wait for those before it",
+  rule: "§6.4 a restarted successor does not shorten the wait for its predecessors' leases",
   script(stage) {
     const { shard, primary } = castShard(stage);
     untilGranted(stage, primary);
@@ -255,7 +255,7 @@ const waitingSuccessor: Directed = {
 
 const stoppedWhileSealing: Directed = {
   name: "restart-stopped-while-writing",
-  rule: "§12 a copy that was given up before it was written does not come back as a whole one",
+  rule: "§12 a replica discarded before its checkpoint is not restored as complete",
   script(stage) {
     const { shards } = stage.cluster.control.newest;
     for (const { id } of shards) stage.set(stage.keyIn(id));

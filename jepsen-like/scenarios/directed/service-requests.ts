@@ -28,7 +28,7 @@ function isRefused(attempt: Attempt | undefined): boolean {
   return attempt?.kind === "error" && attempt.error.outcome === "refused";
 }
 
-/** The value under a key at a node, read by a bare request. */
+/** Reads a key at a node, without recording the request in the history. */
 function valueAt(stage: Stage, node: SimNode, key: string): string | undefined {
   const attempt = call(stage, node, getRequest(key));
   const hit = attempt.kind === "reply" && attempt.reply.kind === "get" ? attempt.reply : undefined;
@@ -61,7 +61,7 @@ const retryAfterFailover: Directed = {
 
 const plainSetDeposed: Directed = {
   name: "service-plain-set-deposed",
-  rule: "§5 a set without an identity is never applied again by whoever took it",
+  rule: "§5 a set without an identity is never retried by the node that received it",
   script(stage) {
     const { shard, primary } = castOf(stage);
     const key = stage.keyIn(shard, "bare");
@@ -89,7 +89,7 @@ const plainSetDeposed: Directed = {
 
 const forwardRepeated: Directed = {
   name: "service-forward-repeated",
-  rule: "§5 a forwarder lends an identity to what it may have to repeat",
+  rule: "§5 a forwarder assigns an identity to requests that it may retry",
   script(stage) {
     const { shard, primary, leader, backups } = castOf(stage);
     const key = stage.keyIn(shard);
@@ -108,7 +108,7 @@ const forwardRepeated: Directed = {
 
 const forwardPair: Directed = {
   name: "service-forward-pair",
-  rule: "§5 a forward that is repeated is answered, whatever else was forwarded meanwhile",
+  rule: "§5 a retried forward gets its result, whatever else was forwarded meanwhile",
   script(stage) {
     const { shard, primary, leader, backups } = castOf(stage);
     const first = setRequest(stage.keyIn(shard, "bare-a"), "x");
@@ -150,7 +150,7 @@ const lateDuplicate: Directed = {
 
 const lateAdd: Directed = {
   name: "service-late-add",
-  rule: "§5 an answer without effect is remembered: a late duplicate of it has none either",
+  rule: "§5 the result of a no-op is stored, so a late duplicate has no effect either",
   script(stage) {
     const { shard, primary, leader } = castOf(stage);
     const key = stage.keyIn(shard, "bare");
@@ -161,7 +161,7 @@ const lateAdd: Directed = {
     send(stage, leader, { kind: "data", request: add, epoch: 0 });
     stage.until("a forward", () => late.held.length > 0);
     const first = answerText(call(stage, primary, add));
-    stage.assume(first === "CONDITION_NOT_MET", `an add to what is there is told ${first}`);
+    stage.assume(first === "CONDITION_NOT_MET", `an add of an existing key got ${first}`);
     call(stage, primary, { kind: "delete", namespace: "strict", key: utf8(key) });
     late.release();
     stage.runFor(50);
@@ -187,14 +187,14 @@ const expiredSession: Directed = {
     stage.demand(
       value === "then",
       "I16",
-      `${key} is ${value}: a late retry told ${answerText(answer)}`,
+      `${key} is ${value}: a late retry got ${answerText(answer)}`,
     );
   },
 };
 
 const heldAcrossEpochs: Directed = {
   name: "service-held-across-epochs",
-  rule: "§11 who waits for a reply of an epoch that ended is told so, also by the same process",
+  rule: "§11 waiting callers get an error when the epoch ends, even if the primary stays",
   script(stage) {
     const { shard, primary, leader, backups } = castOf(stage);
     const [behind] = backups;
@@ -253,7 +253,7 @@ function setPastDeadline(stage: Stage, node: SimNode, key: string): Attempt | un
 
 const forwardUnanswered: Directed = {
   name: "service-forward-unanswered",
-  rule: "§5 a forward that was not answered may have taken effect",
+  rule: "§5 a forward without a response may have taken effect",
   script(stage) {
     // A handover to balance the primaries would end the wait before its deadline.
     stage.runFor(15_000);

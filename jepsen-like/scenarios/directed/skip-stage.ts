@@ -48,7 +48,7 @@ export class SkipStage {
     return this.#stage.primary(this.shard);
   }
 
-  /** The shard's part of the receipt; undefined = it did not confirm. */
+  /** The shard's part of the receipt; undefined if it did not confirm. */
   invalidate(
     tag: string,
     more: Partial<Invalidation> = {},

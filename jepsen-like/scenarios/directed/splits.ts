@@ -131,7 +131,7 @@ const strikes: readonly Strike[] = [
 function struck({ name: phase, hold, isReached }: Phase, { name, on }: Strike): Directed {
   return {
     name: `split-${phase}-${name}`,
-    rule: `§7 a split that is ${phase} comes about: ${name}`,
+    rule: `§7 a split completes despite a fault in the phase ${phase}: ${name}`,
     knobs,
     script(stage) {
       const cast = begin(stage);
@@ -153,7 +153,7 @@ function struck({ name: phase, hold, isReached }: Phase, { name, on }: Strike): 
 
 const cancelled: Directed = {
   name: "split-cancelled",
-  rule: "§7 a split that is given up while its shard pauses leaves one shard that serves",
+  rule: "§7 a split that is cancelled while its shard pauses leaves one shard that serves",
   knobs,
   script(stage) {
     const cast = begin(stage);
@@ -165,7 +165,7 @@ const cancelled: Directed = {
     stage.eventually("an end of the split", () => splitOf(stage, cast) === undefined);
     late.release();
     requireAll(stage, cast);
-    stage.demand(stage.cluster.shardCount === knobs.shards, "I12", "a cancelled split came about");
+    stage.demand(stage.cluster.shardCount === knobs.shards, "I12", "a cancelled split completed");
   },
 };
 
@@ -199,7 +199,7 @@ const notForked: Directed = {
 
 const carriesAll: Directed = {
   name: "split-carries-all",
-  rule: "§7 both halves have all: what was invalidated stays dead, and a retry is known",
+  rule: "§7 both halves inherit the items, invalidations and deduplication state",
   knobs,
   script(stage) {
     const cast = begin(stage);
@@ -256,7 +256,7 @@ const carriesAll: Directed = {
 
 const behind: Directed = {
   name: "split-behind",
-  rule: "§7 a copy that lacks the SPLIT record cannot go on from where it stands in either half",
+  rule: "§7 a copy that lacks the SPLIT record needs a full sync of both halves",
   knobs,
   script(stage) {
     const cast = begin(stage);
@@ -301,7 +301,7 @@ const returns: Directed = {
 
 const moved: Directed = {
   name: "split-and-move",
-  rule: "§7 a shard that pauses to be split is moved when that is over",
+  rule: "§7 a shard is moved only after its split completes",
   knobs,
   script(stage) {
     const cast = begin(stage);
@@ -359,7 +359,7 @@ const invalidates: Directed = {
 
 const writes: Directed = {
   name: "split-writes",
-  rule: "§7 who writes and reads while a shard is split is answered as ever",
+  rule: "§7 reads and writes succeed during a split",
   knobs,
   script(stage) {
     const cast = begin(stage);
@@ -381,9 +381,7 @@ const writes: Directed = {
   },
 };
 
-/**
- * Reports of nodes that are this busy and have no hot key: simulated nodes are never overloaded.
- */
+/** Fake load reports without hot keys, because simulated nodes are never overloaded. */
 export function workOf(busy: ClusterHotKeys["busy"]): Pick<HotKeyReports, "query"> {
   const work: Partial<ClusterHotKeys> = { busy, keys: [] };
   return { query: (_deadline, respond) => respond(work as ClusterHotKeys) };
@@ -417,7 +415,7 @@ const hotShard: Directed = {
 
 const byItself: Directed = {
   name: "split-by-itself",
-  rule: "§7 a shard far above the mean is split where that is switched on",
+  rule: "§7 a shard far above the mean is split if automatic splits are enabled",
   knobs,
   script(stage) {
     const { shard, leader } = castOf(stage);

@@ -34,7 +34,7 @@ export class NotReached extends Error {
 /** A client operation. It defaults to the namespace `strict` and any node. */
 export type Ask = Pick<Intent, "key" | "action"> &
   Partial<Intent> & {
-    /** Ask these nodes in order; retries go to the next one. */
+    /** The nodes to contact, in order. Each retry goes to the next one. */
     readonly at?: readonly SimNode[];
   };
 
@@ -268,7 +268,7 @@ export class Stage {
     return answer?.value;
   }
 
-  /** Runs an admin request at a node until it is answered; true = it succeeded. */
+  /** Runs an admin request at a node, and returns whether it succeeded. */
   admin(node: SimNode, what: string, ask: AdminCall): boolean {
     let ok: boolean | undefined;
     const { process, clock, admin } = this.running(node);
@@ -308,7 +308,7 @@ export class Stage {
     });
   }
 
-  /** Asks for a move of the primary's replica to a node, and does not wait for it. */
+  /** Requests a move of the primary's replica to a node, and does not wait for it. */
   move(shard: number, to: SimNode): void {
     this.#operate(({ resharding }, options) => {
       const request = { shard, from: "", to: to.id, reason: "the script asks" };
@@ -334,7 +334,7 @@ export class Stage {
     });
   }
 
-  /** Asks for a split of a shard, and does not wait for it. */
+  /** Requests a split of a shard, and does not wait for it. */
   split(shard: number, at?: number): void {
     this.#operate(({ resharding }, options) => {
       const request = { shard, at, reason: "the script asks" };
@@ -342,7 +342,7 @@ export class Stage {
     });
   }
 
-  /** Asks for a merge of two shards, and does not wait for it. */
+  /** Requests a merge of two shards, and does not wait for it. */
   merge(shard: number, other: number): void {
     this.#operate(({ resharding }, options) => {
       resharding.mergeShards({ shard, other, reason: "the script asks" }, options, () => undefined);
@@ -382,7 +382,7 @@ export class Stage {
     for (const a of some) for (const b of others) this.#bothWays(a, b, mode);
   }
 
-  /** Restores all links that were cut. */
+  /** Restores the links between two groups of nodes. */
   mend(some: readonly SimNode[], others: readonly SimNode[]): void {
     const { network } = this.cluster;
     for (const a of some) {

@@ -52,7 +52,7 @@ function resultOf({ answer }: Asking): string {
 
 const whole: Directed = {
   name: "steps-are-whole",
-  rule: "§16 no reader in any epoch sees a part of a step",
+  rule: "§16 no reader in any epoch sees a partial step",
   script(stage) {
     const { shard, primary } = castOf(stage);
     const [a, b] = pairIn(stage, shard);
@@ -76,7 +76,7 @@ const whole: Directed = {
       settle(stage);
     }
     const failed = run(stage, stage.primary(shard), `SET ${a} half; SETRANGE ${b} 9000000 x`);
-    stage.demand(failed === "INVALID_ARGUMENT", "I29", `a step that fails is told ${failed}`);
+    stage.demand(failed === "INVALID_ARGUMENT", "I29", `a failing step returned ${failed}`);
     demandEqual(run(stage, stage.primary(shard), `MGET ${a} ${b}`));
   },
 };
@@ -93,7 +93,7 @@ const repeated: Directed = {
     stage.kill(primary);
     const next = successor(stage, shard, primary);
     const again = run(stage, next, `INCR ${a}; INCR ${b}`, identity);
-    stage.demand(first === "1 1" && again === first, "I16", `told ${first}, then ${again}`);
+    stage.demand(first === "1 1" && again === first, "I16", `got ${first}, then ${again}`);
     const answer = run(stage, next, `MGET ${a} ${b}`);
     stage.demand(answer === first, "I16", `one step ran, and ${answer} is there`);
   },
@@ -101,7 +101,7 @@ const repeated: Directed = {
 
 const rewound: Directed = {
   name: "step-rewound",
-  rule: "§16 a copy that gives up a step asks for all its keys",
+  rule: "§16 a replica that rolls back a step refetches all its keys",
   script(stage) {
     const cast = castOf(stage);
     const { shard, primary } = cast;
@@ -148,13 +148,13 @@ function pagesReturn(name: string, rule: string, lostStep: (key: string) => stri
 
 const pagesRewound = pagesReturn(
   "pages-rewound",
-  "§18 a copy that gives up a step asks for all pages that it changed",
+  "§18 a replica that rolls back a step refetches all pages that it changed",
   (key) => `RPUSH ${key} lost`,
 );
 
 const pagesKept = pagesReturn(
   "pages-kept-for-return",
-  "§18 pages are freed only when nobody can take back the record that removed their item",
+  "§18 pages are freed only once their item's removal cannot be rolled back",
   (key) => `SET ${key} lost`,
 );
 
@@ -179,7 +179,7 @@ function readUnacked(stage: Stage, requestOf: (a: string, b: string) => DataRequ
 
 const reads: Directed = {
   name: "step-reads-unacked",
-  rule: "§16 a step is answered when what it read is acknowledged, too",
+  rule: "§16 a step's reply waits until the records that it read are acknowledged",
   script(stage) {
     readUnacked(stage, (a, b) => step(`INCR ${a}; INCR ${b}`, { writeConcern: "async" }));
   },
@@ -199,7 +199,7 @@ const scans: Directed = {
 
 const waits: Directed = {
   name: "wait-goes-with-its-shard",
-  rule: "§16 who waits at a primary is served by the next one, and takes each item once",
+  rule: "§16 blocked callers move to the new primary, and each item is consumed once",
   script(stage) {
     const { shard, primary, backups } = castOf(stage);
     const key = stage.keyIn(shard, "awaited");

@@ -150,7 +150,7 @@ const unreplicated: Directed = {
 
 const unjournaled: Directed = {
   name: "skips-unjournaled-overwrite",
-  rule: "C3 nor while a journal has such an item",
+  rule: "C3 a filter is not used while a journal has an item that its scan did not see",
   script(stage) {
     const tags = new SkipStage(stage, "durable");
     stage.changeSettings({ journal: "synced" });
@@ -170,7 +170,7 @@ const unjournaled: Directed = {
 
 const readReplica: Directed = {
   name: "skips-read-replica",
-  rule: "C3 nor while a read replica has one; a client reads its own invalidation there",
+  rule: "C3 a filter waits for read replicas, and a client reads its own invalidation there",
   knobs: threeRegions(),
   script(stage) {
     const tags = new SkipStage(stage);

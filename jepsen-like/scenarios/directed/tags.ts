@@ -45,7 +45,7 @@ function invalidateOthers(stage: Stage, shard: number, node: SimNode): void {
   }
 }
 
-/** Begins the load of a key; returns the primary's response. */
+/** Begins the load of a key, and returns its load stamp. */
 function beginLoad(stage: Stage, node: SimNode, key: string): number {
   const miss = call(stage, node, getRequest(key, "linearizable", namespace));
   return miss.kind === "reply" && miss.reply.kind === "get" ? miss.reply.loadStamp : 0;
@@ -61,7 +61,7 @@ function endLoad(stage: Stage, node: SimNode, key: string, loadStamp: number, ta
 
 const loads: Directed = {
   name: "tags-forgotten-load",
-  rule: "C3 a load that began before an invalidation that was forgotten comes too late",
+  rule: "C3 a load that began before a pruned invalidation is rejected",
   knobs: withoutSkips,
   script(stage) {
     awaitVersion4(stage);
@@ -80,7 +80,7 @@ const loads: Directed = {
 
 const kills: Directed = {
   name: "tags-forgotten-kill",
-  rule: "C3 an invalidation is remembered as long as anything is here that it killed",
+  rule: "C3 an invalidation is retained while any item that it covers is stored",
   script(stage) {
     const { shard, primary } = castOf(stage);
     const asked = { namespace, key: stage.keyIn(shard), at: [primary] };
@@ -100,7 +100,7 @@ const kills: Directed = {
 /** A deposed primary invalidated a tag again, in the records that it must roll back. */
 const takenBack: Directed = {
   name: "tags-taken-back",
-  rule: "§6.5 a copy that rewinds knows again what was invalidated before the lost records",
+  rule: "§6.5 a rewind restores the invalidations that preceded the lost records",
   knobs: withoutSkips,
   script(stage) {
     awaitVersion4(stage);

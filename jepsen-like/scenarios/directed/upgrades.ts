@@ -24,7 +24,7 @@ function install(stage: Stage, node: SimNode, release: PeerFacts): void {
   stage.eventually(`the end of ${node.id}'s process`, () => node.running === undefined);
   node.release = release;
   node.boot();
-  stage.eventually(`${node.id} in its place again`, () => stage.isWhole());
+  stage.eventually(`${node.id} back in service`, () => stage.isWhole());
 }
 
 /** Asks for the next version, and does not wait for it. */
@@ -49,13 +49,13 @@ function raises(message: RaftMessage): boolean {
 /** Upgrades one node after the other under load; after the last one the version rises. */
 const oneByOne: Directed = {
   name: "upgrade-one-by-one",
-  rule: "§2 cluster version: every node speaks it",
+  rule: "§2 cluster version: every node must support it",
   knobs: { release: firstRelease },
   script(stage) {
     const nodes = [1, 2, 3].map((number) => stage.node(number));
     for (const node of nodes) {
       stage.runFor(raisedMsMax);
-      stage.demand(version(stage) === 1, "I4", `version 2 before ${node.id} speaks it`);
+      stage.demand(version(stage) === 1, "I4", `version 2 before ${node.id} supports it`);
       const key = stage.keyIn(0, `at-${node.id}`);
       const value = stage.set(key);
       install(stage, node, thisRelease);
@@ -68,7 +68,7 @@ const oneByOne: Directed = {
 /** A node that is down may come back with its old release, so the cluster waits for it. */
 const missing: Directed = {
   name: "upgrade-waits-for-who-is-down",
-  rule: "§2 cluster version: a missing node holds it up",
+  rule: "§2 cluster version: a missing node blocks the upgrade",
   knobs: { release: firstRelease },
   script(stage) {
     const [first, second, third] = [stage.node(1), stage.node(2), stage.node(3)];
@@ -83,12 +83,12 @@ const missing: Directed = {
 };
 
 /**
- * While the entry that raises the version is in progress, a node goes back to the first release. It
+ * While the entry that raises the version is in flight, a node downgrades to the first release. It
  * must not get the entry, which it would skip; the others continue without it.
  */
 const goesBack: Directed = {
   name: "upgrade-meets-who-goes-back",
-  rule: "§2 cluster version: nobody gets what it cannot read ⚑",
+  rule: "§2 cluster version: no node receives entries that it cannot decode ⚑",
   knobs: { release: holding },
   script(stage) {
     const leader = stage.leader();
@@ -96,7 +96,7 @@ const goesBack: Directed = {
     if (stays === undefined || back === undefined) throw new Error("unreachable: three nodes");
     const held = stage.hold({ from: leader, raft: raises });
     raise(stage);
-    stage.until("the entry on its way", () => held.held.length >= 2);
+    stage.until("the entry in flight", () => held.held.length >= 2);
     back.release = firstRelease;
     stage.kill(back);
     back.boot();
@@ -113,14 +113,14 @@ const goesBack: Directed = {
 /** Both others downgrade at that moment: the entry cannot be committed, and nothing gets stuck. */
 const withdrawn: Directed = {
   name: "upgrade-withdrawn",
-  rule: "§2 cluster version: until it is raised one can go back",
+  rule: "§2 cluster version: a downgrade is possible until it is raised",
   knobs: { release: holding },
   script(stage) {
     const leader = stage.leader();
     const others = stage.others(leader);
     const held = stage.drop({ from: leader, raft: raises });
     raise(stage);
-    stage.until("the entry on its way", () => held.seen >= 2);
+    stage.until("the entry in flight", () => held.seen >= 2);
     for (const node of others) {
       node.release = firstRelease;
       stage.kill(node);

@@ -80,7 +80,7 @@ const shrunk: Directed = {
     const [one, two, three] = stage.others(stage.leader()) as [SimNode, SimNode, SimNode];
     for (const node of [one, two]) stage.kill(node);
     stage.runFor(3000);
-    stage.demand(voters(stage).length === 5, "I22", "a short absence took a vote away");
+    stage.demand(voters(stage).length === 5, "I22", "a short absence removed a voter");
     stage.eventually("three voters", () => voters(stage).length === 3);
     stage.kill(three);
     stage.eventually("a leader and a shard that serves", () => answers(stage));
@@ -109,7 +109,7 @@ function stopThreeVoters(stage: Stage, prepare?: (node: SimNode) => void): reado
 /** Three of five voters are stopped within seconds, while a sixth node has no vote. */
 const quickStops: Directed = {
   name: "votes-of-the-leaving",
-  rule: "§3 R11 a node that would take the majority with it gives its vote away first",
+  rule: "§3 R11 a voter whose exit would break the quorum is replaced first",
   knobs: { nodes: 6, voters: 5, autoVoters: true },
   script(stage) {
     stopThreeVoters(stage);
@@ -118,7 +118,7 @@ const quickStops: Directed = {
 
 const drainedStops: Directed = {
   name: "votes-of-the-drained",
-  rule: "§3 R11 the vote of a node that was emptied passes on when it ends",
+  rule: "§3 R11 a drained voter is replaced when it exits",
   knobs: { nodes: 6, voters: 5, autoVoters: true },
   script(stage) {
     const leaving = stopThreeVoters(stage, (node) => {
@@ -139,7 +139,7 @@ const drainedStops: Directed = {
 
 const crowded: Directed = {
   name: "voters-begin-in-one-zone",
-  rule: "§3 R11 votes move until no zone has more than necessary",
+  rule: "§3 R11 voters are spread evenly across zones",
   knobs: { nodes: 7, voters: 3, autoVoters: true, zones: [..."aaabbcc"] },
   script(stage) {
     const first = [1, 2, 3].map((number) => stage.node(number));

@@ -18,12 +18,12 @@ export type Cells = {
   readonly cure?: string;
 };
 
-/** Parts of the script, in their order. */
+/** A scenario, and the table cells that it checks. */
 type Play = Omit<Directed, "rule"> & { readonly cells: Cells };
 
 const untilBound = "local in `us`, up to the staleness bound";
 
-/** A key of each shard, and its value. */
+/** Writes one key in each shard, and returns the values. */
 function fill(stage: Stage): ReadonlyMap<string, string> {
   stage.until("version 3", () => stage.cluster.control.newest.clusterVersion >= 3);
   const values = new Map([0, 1].map((shard) => [stage.keyIn(shard), ""]));
@@ -42,9 +42,7 @@ function requireValues(stage: Stage, values: ReadonlyMap<string, string>, at?: S
 const areServed = (stage: Stage, nodes: readonly SimNode[]): boolean =>
   [0, 1].every((shard) => nodes.some((node) => stage.serves(node, shard)));
 
-/**
- * Nodes answer reads from replicas nearby as long as the values are fresh enough, and no longer.
- */
+/** Asserts that local replicas serve reads within the staleness bound, and not beyond it. */
 function requireReadsUntilBound(stage: Stage, nodes: readonly SimNode[], key: string): void {
   const read = (node: SimNode, maxStalenessMs: number): string => {
     const request = { ...getRequest(key), readMode: "bounded", maxStalenessMs } as DataRequest;
@@ -52,8 +50,8 @@ function requireReadsUntilBound(stage: Stage, nodes: readonly SimNode[], key: st
   };
   for (const node of nodes) {
     const [old, fresh] = [read(node, 60_000), read(node, 1000)];
-    stage.demand(old === "HIT", "I22", `${node.id} answers a read of any recent value by ${old}`);
-    stage.demand(fresh !== "HIT", "I19", `${node.id} passes an old value for one of this second`);
+    stage.demand(old === "HIT", "I22", `${node.id} returned ${old} for a 60 s bound`);
+    stage.demand(fresh !== "HIT", "I19", `${node.id} served a stale value under a 1 s bound`);
   }
 }
 
@@ -144,7 +142,7 @@ const alone: Play = {
     const isWhole = () => stage.cluster.control.newest.settings.leftOut === "";
     stage.eventually("two regions", isWhole, 30_000);
     for (const node of stage.region("eu")) stage.kill(node);
-    stage.eventually("an heir in us", () => areServed(stage, stage.region("us")), 15_000);
+    stage.eventually("primaries in us", () => areServed(stage, stage.region("us")), 15_000);
     requireValues(stage, new Map([[key, value]]), stage.region("us"));
   },
 };
@@ -189,7 +187,7 @@ const briefly: Play = {
     requireReadsUntilBound(stage, others, key);
     for (let turn = 0; turn < 5; turn++) {
       const wrong = stage.others().find((node) => [0, 1].some((one) => stage.serves(node, one)));
-      stage.demand(wrong === undefined, "I31", `${wrong?.id} serves before the patience is over`);
+      stage.demand(wrong === undefined, "I31", `${wrong?.id} serves before the timeout`);
       stage.runFor(2000);
     }
     for (const node of home) {
@@ -235,7 +233,7 @@ const fromReplicas: Play = {
     const answer = stage.get(key, { at: stage.others(...stage.region("eu")) });
     stage.demand(answer === undefined, "I23", `a plain read finds ${answer}`);
     const old = takeStale(stage, 0, key);
-    stage.demand(old === "STALE", "I22", `who takes stale values gets ${old}`);
+    stage.demand(old === "STALE", "I22", `a stale read gets ${old}`);
   },
 };
 
@@ -249,7 +247,7 @@ const givenUp: Play = {
     const others = stage.others(...home);
     stage.cut(home, others);
     stage.runFor(8000);
-    stage.demand(!areServed(stage, others), "I31", "others serve before the patience is over");
+    stage.demand(!areServed(stage, others), "I31", "others serve before the timeout");
     stage.changeSettings({ home: "us", givenUp: "eu" });
     stage.eventually("others that serve", () => areServed(stage, others), 10_000);
   },
@@ -269,7 +267,7 @@ const survived: Play = {
     const values = fill(stage);
     const home = stage.region("eu");
     for (const node of home) stage.kill(node);
-    stage.eventually("heirs in us", () => areServed(stage, stage.region("us")), 12_000);
+    stage.eventually("primaries in us", () => areServed(stage, stage.region("us")), 12_000);
     for (const region of ["us", "ap"]) requireValues(stage, values, stage.region(region));
     stage.cluster.bootAll();
     stage.eventually("primaries at home", () => areServed(stage, home), 120_000);

@@ -22,7 +22,7 @@ export type Match = {
   readonly raft?: (message: RaftMessage) => boolean;
   /** Matches lease messages. */
   readonly lease?: (message: LeaseMessage) => boolean;
-  /** Matches frames that contain such a replication message, or a response that stands for one. */
+  /** Matches frames that contain such a replication message, or a frame ack that implies one. */
   readonly replication?: (message: ReplicationMessage) => boolean;
 };
 
@@ -49,7 +49,7 @@ export class Wire {
   readonly #network: SimNetwork;
   readonly #rules: { match: Match; action: Action; seen: number; held: Sent[] }[] = [];
 
-  /** The appends of numbered frames, by both processes and the number. */
+  /** The appends of numbered frames, keyed by sender, receiver and frame number. */
   readonly #appends = new Map<string, readonly Append[]>();
 
   constructor(network: SimNetwork) {
@@ -112,7 +112,7 @@ export class Wire {
     return false;
   }
 
-  /** The frame's messages, after the acks that its response stands for. */
+  /** The frame's messages, preceded by the per-shard acks that its frame ack implies. */
   #messagesIn({ from, to, number, answer, messages }: ReplicationFrame): ReplicationMessage[] {
     const appends = messages.filter((message) => message.kind === "append");
     if (number) this.#appends.set(`${from} ${to} ${number}`, appends);
@@ -131,7 +131,7 @@ export class Wire {
   }
 }
 
-/** The frame without the messages that match. It has no number, since it is another one now. */
+/** The frame without the messages that match. It loses its number, since its contents changed. */
 function restOf(
   sent: Sent,
   { replication: fitting }: Match,

@@ -18,12 +18,12 @@ const namespace = "later";
 const config = { origin: "read_through", write_policy: "write_behind", max_bytes: "4mb" };
 const writeMs = 3000;
 
-/** A table behind a cluster, with a worker at each node. */
+/** A database table behind the cluster, with an origin worker on each node. */
 class Shop {
   readonly table: SimTable;
-  /** Whether workers take tasks at all. */
+  /** Whether workers run flushes. Loads always run. */
   isOpen = true;
-  /** How often a response of a worker is lost with its connection. */
+  /** The probability that a worker disconnects instead of responding. */
   lossChance = 0;
   readonly #stage: Stage;
   readonly #connected = new Set<RunningNode["process"]>();
@@ -48,7 +48,7 @@ class Shop {
     }
   }
 
-  /** Begins a request at a node; the result has its response once there is one. */
+  /** Starts a request at a node. The returned object receives the response. */
   begin(request: DataRequest, at: SimNode): { answer: Executed | undefined } {
     const asked: { answer: Executed | undefined } = { answer: undefined };
     const { cache, clock, process } = this.#stage.running(at);
@@ -62,7 +62,7 @@ class Shop {
     return asked;
   }
 
-  /** Runs a request to its end; undefined = its node died, or gave no response in time. */
+  /** Runs a request. Returns undefined if its node died or did not respond in time. */
   ask(request: DataRequest, at?: SimNode): Executed | undefined {
     const stage = this.#stage;
     const running = stage.others().filter((node) => node.running !== undefined);
@@ -97,7 +97,7 @@ class Shop {
   /** Waits until all writes are flushed to the table. */
   catchUp(): void {
     this.connect();
-    this.#stage.eventually("a table with everything", () => {
+    this.#stage.eventually("the flush of all writes", () => {
       this.connect();
       return this.table.running === 0 && !this.#isDirty();
     });
@@ -193,7 +193,7 @@ const lostWrite: Directed = {
 
 const changedMeanwhile: Directed = {
   name: "behind-changed-meanwhile",
-  rule: "PROTOCOL §14 only the change that was written is clean",
+  rule: "PROTOCOL §14 a flush cleans only the version that it wrote",
   script(stage) {
     const shop = new Shop(stage);
     const key = stage.keyIn(castOf(stage).shard);
@@ -226,7 +226,7 @@ const lateTransaction: Directed = {
 
 const newLife: Directed = {
   name: "behind-cold-start",
-  rule: "PROTOCOL §14 what was loaded before the fence stood may be outdated",
+  rule: "PROTOCOL §14 a value loaded before the fence was set may be outdated",
   script(stage) {
     const shop = new Shop(stage);
     const key = stage.keyIn(castOf(stage).shard);
@@ -258,7 +258,7 @@ const newLife: Directed = {
 
 const awaitedReplicas: Directed = {
   name: "behind-awaits-copies",
-  rule: "PROTOCOL §14 a shard that may have dirty items never starts empty by itself",
+  rule: "PROTOCOL §14 a shard that may have dirty items is never reset automatically",
   knobs: { nodes: 4, voters: 1, shards: 8 },
   script(stage) {
     const shop = new Shop(stage);
@@ -278,7 +278,7 @@ const awaitedReplicas: Directed = {
 
 const restarted: Directed = {
   name: "behind-restart",
-  rule: "PROTOCOL §14 dirty items outlive a stop of the whole cluster, a split and a move",
+  rule: "PROTOCOL §14 dirty items outlive a stop of the whole cluster and a split",
   script(stage) {
     const shop = new Shop(stage);
     const { shard } = castOf(stage);
@@ -348,7 +348,7 @@ const oldFiles: Directed = {
 /** Combines all faults, chosen by the seed. */
 const storm: Directed = {
   name: "behind-storm",
-  rule: "I26 whatever dies or is late: the table gets every acknowledged write, the last one last",
+  rule: "I26 the table gets every acknowledged write, in order, despite crashes and delays",
   script(stage) {
     const shop = new Shop(stage);
     const { random } = stage.cluster;

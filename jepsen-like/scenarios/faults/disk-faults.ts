@@ -18,7 +18,7 @@ export function slowDisk(context: FaultContext, node: SimNode | undefined): Begu
   return { whom: `${node.id} by ${extraMs} ms`, undo: () => node.disk.slow(0) };
 }
 
-/** No write succeeds: the process must end, and may return only when there is room again. */
+/** No write succeeds: the process must exit, and can restart only once there is free space. */
 export function fillDisk(_context: FaultContext, node: SimNode | undefined): Begun {
   if (node?.running === undefined) return undefined;
   node.disk.fill(true);
@@ -67,7 +67,7 @@ export function crashInWrite(
 
 /**
  * A bit of the stored log flips while the process is down: it must refuse to start. The disk is
- * repaired at the end, since voters cannot be replaced yet.
+ * repaired at the end.
  */
 export function flipBit(_context: FaultContext, node: SimNode | undefined): Begun {
   if (node?.running === undefined) return undefined;

@@ -18,27 +18,27 @@ export type FaultContext = {
 export type Struck = {
   readonly whom: string;
   readonly undo: () => void;
-  /** The duration in simulator milliseconds, unless the plan sets one. */
+  /** Overrides the plan's duration, in simulator milliseconds. */
   readonly lastsMs?: number;
-  /** How far it may move the time of shards, in either direction. */
+  /** How far it may move shard clocks, in either direction. */
   readonly shiftsTimeMs?: number;
 };
 
-/** undefined = there was no victim. */
+/** Undefined if there was no suitable victim. */
 export type Begun = Struck | undefined;
 
-/** Begins a fault. */
+/** Injects a fault. */
 export type Fault = (context: FaultContext) => Begun;
 
 /** For faults that need no cleanup. */
 export const nothingToUndo = (): void => undefined;
 
-/** Some node, whether or not it runs. */
+/** A random node, running or not. */
 export function anyNode({ cluster, random }: FaultContext): SimNode {
   return random.pick([...cluster.nodes.values()]);
 }
 
-/** The node that is primary of some shard by the newest map. */
+/** The primary of a random shard, according to the newest map. */
 export function somePrimary({ cluster, random }: FaultContext): SimNode | undefined {
   return cluster.primaryOf(random.between(0, cluster.shardCount - 1));
 }
@@ -47,7 +47,7 @@ export function others({ cluster }: FaultContext, ...nodes: readonly SimNode[]):
   return [...cluster.nodes.values()].filter((other) => !nodes.includes(other));
 }
 
-/** All nodes in random order. */
+/** Returns the values in random order. */
 export function shuffled<T>(random: Random, values: readonly T[]): T[] {
   const rest = [...values];
   const drawn: T[] = [];

@@ -60,7 +60,7 @@ export function cutPair(
   return cutGroups(context, [a], [b]);
 }
 
-/** How often the probe asks, in true milliseconds. */
+/** The interval between probes, in true milliseconds. */
 const probeEveryMs = 15;
 
 /** Partitions a primary from the leader while clients keep sending it requests. */
@@ -139,7 +139,7 @@ export function degrade(
   };
 }
 
-/** No client reaches a node. */
+/** Disconnects all clients from a random node. */
 export function cutClients(context: FaultContext): Begun {
   const node = anyNode(context);
   context.cluster.door.setCut(node.id, true);

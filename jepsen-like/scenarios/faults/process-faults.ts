@@ -27,7 +27,7 @@ export function kill(_context: FaultContext, targets: readonly (SimNode | undefi
   };
 }
 
-/** Kills so many nodes that at least half of the shards lose their primary. */
+/** Kills enough nodes that at least half of the shards lose their primary. */
 export function killHalfOfPrimaries(context: FaultContext): Begun {
   const { cluster, random } = context;
   const owners = cluster.control.newest.shards.flatMap(({ primary }) =>
@@ -124,7 +124,7 @@ export function stopCluster({ cluster, random }: FaultContext): Begun {
 
 /** How often a rolling restart checks whether the next step may come, in true milliseconds. */
 const rollPollMs = 50;
-/** The longest that one node may take to end, and to serve again. */
+/** The time limit for a node to exit, and then to serve again. */
 const rollStepMsMax = 6000;
 
 /** Restarts every node in turn, each when the one before it is back. */
@@ -221,19 +221,19 @@ export function suspend(_context: FaultContext, node: SimNode | undefined): Begu
   return {
     whom: node.id,
     undo: () => {
-      // It was killed meanwhile: the process that runs now never slept.
+      // If it was killed meanwhile, the current process was never suspended.
       if (node.running === running) node.wake();
     },
   };
 }
 
-/** A second process of the same name starts on another machine with an empty disk. */
+/** A second process with the same node id starts on another machine with an empty disk. */
 export function replace(_context: FaultContext, node: SimNode | undefined): Begun {
   if (node === undefined || !node.replace()) return undefined;
   return { whom: node.id, undo: () => bringBack(node) };
 }
 
-/** The process dies with its disk; another starts under the same name with an empty one. */
+/** The process dies with its disk; another starts under the same node id with an empty one. */
 export function restartEmpty(context: FaultContext, node: SimNode | undefined): Begun {
   if (node === undefined || !node.restartEmpty()) return undefined;
   context.cluster.facts.emptyRestarts++;
@@ -253,7 +253,7 @@ export function startTwin({ random }: FaultContext, node: SimNode | undefined): 
   return { whom: `${node.id}, its ${of}`, undo: () => node.endTwin() };
 }
 
-/** Voters cannot be replaced permanently yet, so the old disk returns. */
+/** Restarts the node on its original disk. */
 function bringBack(node: SimNode): void {
   node.restore();
   node.boot();

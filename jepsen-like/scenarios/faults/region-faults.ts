@@ -15,7 +15,7 @@ import {
 import { cutGroups, cutLinks, linksBetween } from "./network-faults.js";
 import { kill } from "./process-faults.js";
 
-/** The home region or any; undefined where the cluster has no regions. */
+/** The nodes of the home region or of a random one; undefined if there are no regions. */
 function someRegion({ cluster, random }: FaultContext): readonly SimNode[] | undefined {
   const { regions } = cluster.knobs;
   if (regions === undefined) return undefined;

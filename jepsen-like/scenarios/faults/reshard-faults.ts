@@ -146,7 +146,7 @@ function isLogSettled(cluster: SimCluster): boolean {
 
 /**
  * Removes a node permanently once it is empty: its process exits when its vote is no longer needed.
- * At the end it comes back under the same name with an empty disk.
+ * At the end it comes back under the same node id with an empty disk.
  */
 export function removeNode(context: FaultContext, node: SimNode): Begun {
   const { cluster, random } = context;

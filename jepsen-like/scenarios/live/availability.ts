@@ -21,7 +21,7 @@ export type Episode = {
 export type NemesisAvailability = {
   readonly name: string;
   readonly episodes: number;
-  /** The longest time without an ok in any shard during it, in milliseconds. */
+  /** The longest time without a success in any shard during it, in milliseconds. */
   readonly longestGapMs: number;
   /** For each affected shard, the time from the fault to the first success in a later epoch. */
   readonly failovers: Quantiles | undefined;

@@ -191,7 +191,7 @@ async function splitBrain(context: RegisterContext, node: LiveNode | undefined):
   };
 }
 
-/** All links of a node, both ways. */
+/** Applies a shape to all links of a node, in both directions. */
 export function shape(context: NemesisContext, node: LiveNode | undefined, to: LinkShape): Outcome {
   if (node === undefined) return nobody;
   for (const other of othersThan(context, [node.id])) {

@@ -37,7 +37,7 @@ export type LiveOptions = {
   /** How long nemeses run; boot, final reads and checking take extra time. */
   readonly seconds: number;
   readonly seed: number;
-  /** The first of the ports that the run may use; undefined = the suite's own. */
+  /** The first of the ports that the run may use. Defaults to the suite's range. */
   readonly basePort?: number | undefined;
   /** File for the history as JSON lines; the cluster's events are written beside it. */
   readonly history?: string | undefined;

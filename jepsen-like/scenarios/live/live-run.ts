@@ -26,7 +26,7 @@ import { type Installed, type Probes, type RegisterContext, shuffled } from "./n
 const generationMs = 4000;
 const keysPerNamespace = 3;
 const clientCount = 6;
-/** How often a shard's own client asks, and how long it waits for a response, in milliseconds. */
+/** The request interval and attempt timeout of each shard's probe client, in milliseconds. */
 const probePaceMs = 120;
 const probeAttemptMs = [250, 350] as const;
 const attemptMs = [200, 1700] as const;
@@ -34,9 +34,9 @@ const attemptMs = [200, 1700] as const;
 const probeIds = 1000;
 const directIds = 5000;
 const directClients = 3;
-/** They see every refusal, so each of their operations is a single request. */
+/** Direct probes must see every rejection, so each operation is a single request. */
 const directMs = 300;
-/** Milliseconds until the first nemesis, in which every shard answers a client. */
+/** Milliseconds until the first nemesis, in which every shard serves a request. */
 const warmUpMs = 1000;
 /** Milliseconds of quiet between two nemeses. */
 const calmMs = [300, 900] as const;

@@ -19,13 +19,13 @@ export type NemesisContext = {
 export type RegisterContext = NemesisContext & {
   /** The clients' workload, which a nemesis may change. */
   readonly workload: Pick<MixedWorkload, "heat" | "press" | "policy">;
-  /** Starts clients that ask only this node, for its own shards; they end with the nemesis. */
+  /** Starts clients that contact only this node, for its own shards; they end with the nemesis. */
   readonly probe: (node: string, shards: readonly number[]) => Probes;
 };
 
 export type Probes = { readonly ids: readonly number[]; stop(): Promise<void> };
 
-/** The faults that were really applied. */
+/** A fault that took effect. */
 export type Installed = {
   readonly kind: "installed";
   /** Nodes, links or shards, as text. */

@@ -96,7 +96,8 @@ export const simFaults = {
     const kinds = random.chance(0.5) ? (["replication", "call"] as const) : [];
     const rules = kinds.map((kind) => stage.hold({ from: primary, kind }));
     if (kinds.length === 0) rules.push(stage.hold({ from: primary }));
-    // With more time, one that reaches the leader would drop its backup, and be the last replica.
+    // With more time, a primary that reaches the leader would drop its backup, and be the last
+    // replica.
     await wait(random.between(300, kinds.length === 0 ? 1500 : 450));
     stage.kill(primary);
     for (const rule of rules) rule.discard();

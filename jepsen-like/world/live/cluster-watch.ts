@@ -44,12 +44,12 @@ export class ClusterWatch {
     this.#now = now;
   }
 
-  /** Begins to read every second. */
+  /** Starts polling once a second. */
   start(): void {
     this.#running = this.#look();
   }
 
-  /** Reads a last time; false when no node answered. */
+  /** Stops polling and reads once more. Returns false if no node responded. */
   async stop(): Promise<boolean> {
     this.#stopped.abort();
     await this.#running;
@@ -89,7 +89,7 @@ export class ClusterWatch {
     );
   }
 
-  /** Reads new rows; false when no node answered. */
+  /** Reads new rows. Returns false if no node responded. */
   async read(): Promise<boolean> {
     const [rows, losses] = await Promise.all([
       this.#operator.historyAfter(this.rows.at(-1)?.index ?? 0),

@@ -9,11 +9,11 @@ export type LinkShape =
   | { readonly kind: "open" }
   /** Resets open connections and refuses new ones. */
   | { readonly kind: "cut" }
-  /** Holds everything in both directions, even ends of connections, and delivers it later. */
+  /** Holds everything in both directions, including connection closes, and delivers it later. */
   | { readonly kind: "blackhole" }
-  /** Drops traffic from the connecting side, but forwards responses. */
+  /** Holds traffic from the connecting side, but forwards responses. */
   | { readonly kind: "half-open" }
-  /** Forwards traffic from the connecting side, but drops responses. */
+  /** Forwards traffic from the connecting side, but holds responses. */
   | { readonly kind: "unanswered" }
   /** `returnDelayMs` applies to bytes towards the opening side; default `delayMs`. */
   | { readonly kind: "delay"; readonly delayMs: number; readonly returnDelayMs?: number }
@@ -128,7 +128,7 @@ function shapeOf(shape: LinkShape, outward: boolean): PipeShape {
   };
 }
 
-/** A piece in flight; without bytes = the connection's end. */
+/** A chunk in flight. One without bytes marks the end of the connection. */
 type Piece = { readonly bytes: Buffer | undefined; readonly due: number };
 
 /** One direction of a connection. */
@@ -150,7 +150,7 @@ class Pipe {
     source.once("close", () => this.#push(undefined));
   }
 
-  /** Drops the waiting pieces. */
+  /** Drops the waiting chunks. */
   drop(): void {
     clearTimeout(this.#timer);
     this.#timer = undefined;

@@ -46,7 +46,7 @@ export type LiveClientOptions = {
 /** The operation timeout, as in the simulator. */
 const operationMsMax = 3000;
 const retryPauseMs = 40;
-/** The number of attempts that an impatient client abandons early, and their timeout. */
+/** The number of attempts that a `hasty` operation abandons early, and their timeout. */
 const hastyAttempts = 2;
 const shortDeadlinesMs = [1, 6] as const;
 const mapMsMax = 300;
@@ -130,7 +130,7 @@ export class LiveClient implements Disposable {
     };
   }
 
-  /** One attempt; true = the operation has ended. */
+  /** Makes one attempt, and returns whether the operation has ended. */
   async #attempt(run: Run): Promise<boolean> {
     const { world, random, routing } = this.#options;
     const { operation, intent, identity, deadline } = run;

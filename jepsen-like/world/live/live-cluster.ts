@@ -18,13 +18,13 @@ export type LiveClusterOptions = {
   readonly leaseMs: number;
   /** Further fields of every node's configuration. */
   readonly config?: Readonly<Record<string, unknown>>;
-  /** The first of the ports that it may use; undefined = the suite's own. */
+  /** The first of the ports that it may use. Defaults to the suite's range. */
   readonly basePort?: number | undefined;
 };
 
 const memory = "512mb";
 const pollMs = 50;
-/** How often to ask a busy machine for possible victims. */
+/** The number of attempts to read the cluster's status or shards, for busy machines. */
 const attemptsMax = 5;
 
 export class LiveCluster implements AsyncDisposable {

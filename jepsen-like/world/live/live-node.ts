@@ -69,7 +69,7 @@ export class LiveNode {
     return this.#program.planned.directory;
   }
 
-  /** The pid of the current process; undefined = none. */
+  /** The pid of the current process, if any. */
   get pid(): number | undefined {
     return this.#program.pid;
   }
@@ -131,8 +131,8 @@ export class LiveNode {
   }
 
   /**
-   * Limits the size of its process's files; undefined = as before. Returns false if the system does
-   * not support it.
+   * Limits the size of its process's files; undefined removes the limit. Returns false if the
+   * system does not support it.
    */
   limitFiles(bytes: number | undefined): boolean {
     const { pid } = this;

@@ -117,7 +117,7 @@ export class Operator implements Disposable {
     this.#pool.close();
   }
 
-  /** The first successful answer of any node. */
+  /** Returns the first successful response from any node. */
   async #ask<Request, Reply>(
     method: UnaryMethod<Request, Reply>,
     request: Request,

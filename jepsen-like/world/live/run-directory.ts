@@ -29,7 +29,7 @@ export class RunDirectory implements Disposable {
   /** The nodes' data. */
   readonly data: string;
   readonly #onExit = (): void => this.#clear();
-  /** By default Node would end without cleaning up. */
+  /** By default Node would exit without cleaning up. */
   readonly #onSignal = (): never => process.exit(130);
   #kept = false;
 

@@ -143,7 +143,7 @@ async function responseOf(
   }
 }
 
-/** The SDK does not return which node answered in which epoch. */
+/** The SDK does not return which node responded in which epoch. */
 const unfenced = { shard: -1, epoch: 0, sequence: 0 } as const;
 
 function conditionOf({ f }: Action, ifVersion: number) {

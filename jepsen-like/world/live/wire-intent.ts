@@ -25,7 +25,7 @@ export type Identity = {
 export type Attempt = {
   readonly intent: Intent;
   readonly identity: Identity | undefined;
-  /** The epoch by which it was routed; 0 = none. */
+  /** The epoch by which it was routed; 0 if it was not routed. */
   readonly epoch: number;
 };
 

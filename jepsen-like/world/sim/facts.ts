@@ -3,11 +3,11 @@
 
 /** Counts since the world began. */
 export type Facts = {
-  /** Processes that came back with an empty disk under their old name. */
+  /** Processes that came back with an empty disk under their old node id. */
   emptyRestarts: number;
   /** Restarts of all nodes in turn that were completed. */
   rollingRestarts: number;
-  /** Processes that ended because their disk could not be written. */
+  /** Processes that exited because their disk could not be written. */
   diskFailures: number;
   /** Crashes that lost writes in flight. */
   lostTails: number;
@@ -15,15 +15,15 @@ export type Facts = {
   tornTails: number;
   /** Processes that refused to start from a damaged store. */
   refusedStores: number;
-  /** Processes that ended because their node was removed from the cluster. */
+  /** Processes that exited because their node was removed from the cluster. */
   removals: number;
   /** Processes that exited because of a duplicate node ID. */
   namesakesEnded: number;
   /** Processes that were paused exactly inside a phase of a handover. */
   phasePauses: number;
-  /** Calls that waited for a paused process, which answered them when it continued. */
+  /** Calls that waited for a paused process, which served them after it resumed. */
   callsBehindPause: number;
-  /** Probe calls that the partitioned node served as primary. */
+  /** Probe calls that succeeded. */
   probeAnswers: number;
   /** Mutations that were deduplicated. */
   repeated: number;

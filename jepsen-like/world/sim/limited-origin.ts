@@ -7,16 +7,16 @@ import type { SimNode } from "./sim-node.js";
 
 export class LimitedOrigin {
   readonly #scheduler: Scheduler;
-  /** The budget; 0 = there is none, and nothing is checked. */
+  /** The concurrency limit. With 0, nothing is checked. */
   budget = 0;
-  /** How long a load takes, milliseconds; infinite = it never ends. */
+  /** The duration of a load in milliseconds; infinite if it never completes. */
   loadMs = 20;
   #running = new Set<object>();
   /** All loads so far, and their peak concurrency since the last {@link forget}. */
   loads = 0;
   most = 0;
 
-  /** @param nodes of the cluster that knows the budget */
+  /** @param nodes the nodes of the cluster that enforces the budget */
   constructor(scheduler: Scheduler, nodes: Iterable<SimNode>) {
     this.#scheduler = scheduler;
     const all = [...nodes];
@@ -38,7 +38,7 @@ export class LimitedOrigin {
     this.loads = 0;
   }
 
-  /** A load with a permit of the budget, which runs for this long. */
+  /** Records a permitted load of the given duration, and checks the limit. */
   occupy(milliseconds: number): void {
     const load = {};
     const running = this.#running;

@@ -47,7 +47,7 @@ const breakMsMin = 200;
 const breakMsMax = 4000;
 /** The least time between two messages. */
 const backlogMs = 0.3;
-/** Messages in flight at which the server is told that the buffer is full. */
+/** The number of messages in flight at which the server sees backpressure. */
 const bufferedMax = 4;
 
 /** Connects a client to nodes by their simulated addresses. */
@@ -112,7 +112,7 @@ type Way = {
   readonly patience: number;
 };
 
-/** One direction of a connection: in order, late, and held back while the link is cut. */
+/** One direction of a connection: ordered, delayed, and held back while the link is cut. */
 class OneWay {
   readonly #way: Way;
   readonly #deliver: (frame: Uint8Array) => void;

@@ -26,7 +26,7 @@ export type TapListener = {
   dropped(of: TappedDriver, shard: ShardId): void;
   /** An engine has created a separate store for a part of a shard. */
   forked(of: TappedDriver, shard: ShardId, into: ShardId): void;
-  /** A mutation had already taken effect before. */
+  /** A mutation was deduplicated. */
   repeated(): void;
 };
 

@@ -15,7 +15,7 @@ export class Recording {
   history = new History();
   readonly #serving = new Map<string, ServingEvent>();
 
-  /** A fault begins; the returned function ends it. */
+  /** Records the start of a fault. The returned function records its end. */
   fault(name: string, whom: string, at: number): (until: number) => void {
     const event: FaultEvent = { kind: "fault", name, whom, at, until: null };
     this.events.push(event);
@@ -24,7 +24,7 @@ export class Recording {
     };
   }
 
-  /** The control state changed: notes the epochs that began. */
+  /** Records the epochs that began with a change of the control state. */
   moved(at: number, state: ControlState, before: ControlState): void {
     for (const shard of state.shards) {
       const { id, epoch, slots, primary } = shard;

@@ -9,8 +9,9 @@ import { type ParsedReply, parseReply, ServerError } from "../../../src/resp/rep
 
 /**
  * A transaction on one slot.
- * @param lines its commands, with spaces between their arguments; the first names a key first
- * @param scripts those that its EVALSHA commands name
+ * @param lines its commands, with spaces between their arguments; the first command's first
+ * argument is a key
+ * @param scripts the scripts that its EVALSHA commands refer to
  */
 export function redisRequest(
   namespace: string,

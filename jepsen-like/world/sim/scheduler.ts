@@ -51,10 +51,7 @@ export class Scheduler {
     event.work = undefined;
   }
 
-  /**
-   * Runs the next event due by a time. False = there is none, and the clock has advanced to that
-   * time.
-   */
+  /** Runs the next event due by `limit`. If there is none, advances the clock and returns false. */
   runNext(limit: number): boolean {
     for (;;) {
       const next = this.#heap.peek();

@@ -50,7 +50,7 @@ export class SessionClient implements Connection {
     this.#queue.length = 0;
   }
 
-  /** @param isRouted false = the node forwards it */
+  /** @param isRouted if false, the seed node forwards the request */
   #attempt(isRouted: boolean): void {
     const { nodes, scheduler } = this.#cluster;
     const [name, key = "", value = ""] = this.#queue[0]?.map(String) ?? [];

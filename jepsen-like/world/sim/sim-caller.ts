@@ -21,7 +21,7 @@ export type SimCallerOptions = {
   readonly namespace: string;
 };
 
-/** The result of a call. `busy` = it could not load within its time. */
+/** The result of a call. `busy` means that it could not start a load before its timeout. */
 export type CallEnd = "cached" | "loaded" | "absent" | "failed" | "busy";
 
 const attemptMs = 1500;

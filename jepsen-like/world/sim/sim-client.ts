@@ -47,14 +47,14 @@ export type SimClientOptions = {
   readonly workload: Workload;
   /** Longest pause between two operations, in true milliseconds. */
   readonly thinkMsMax: number;
-  /** Whether it asks shards' primaries directly, by its own map, which may be old. */
+  /** Whether it routes directly to primaries by its own map, which may be stale. */
   readonly routes: boolean;
   readonly facts: Facts;
 };
 
 const operationMs = 3000;
 const retryPauseMs = 40;
-/** The number of attempts that an impatient client abandons early, and their maximum timeout. */
+/** The number of attempts that a `hasty` operation abandons early, and their maximum timeout. */
 const hastyAttempts = 2;
 const hastyMsMax = 4;
 
@@ -64,7 +64,7 @@ export class SimClient {
   #ackedUpTo = 0;
   #stopped = false;
   #busy = false;
-  /** The first node to ask; the next ones follow in turn when one does not respond. */
+  /** The first node to contact; the next ones follow in turn when one does not respond. */
   #favourite = 0;
   #map: ShardMap | undefined;
   /** The first map that it ever had. */

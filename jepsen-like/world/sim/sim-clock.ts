@@ -22,7 +22,7 @@ export class SimClock implements Clock {
   #suspendedSince: number | undefined;
 
   /**
-   * @param options `rate` = this clock's milliseconds for each true one; `offset` = its time at
+   * @param options `rate` is this clock's speed relative to true time, and `offset` is its value at
    * true time 0
    */
   constructor(options: {

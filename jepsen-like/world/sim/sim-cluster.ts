@@ -150,9 +150,12 @@ export class SimCluster {
   readonly #appliedBefore = new WeakMap<NodeDriver, number>();
   /** Epochs in which read replicas were promoted. */
   readonly #promotions = new Set<number>();
-  /** Shards whose items may miss from an epoch on: of unknown downtime, or partly restored. */
+  /**
+   * Shards whose items may be missing from an epoch on, after unknown downtime or a partial
+   * restore.
+   */
   readonly #distrusted: Loss[] = [];
-  /** The voters in the nodes' configuration; undefined = the first few nodes. */
+  /** The voters in the nodes' configuration. Defaults to the first `knobs.voters` nodes. */
   #voters: readonly GroupMember[] | undefined;
   #replicasCompared = 0;
   #wholeCheckAt = wholeCheckMs;
@@ -241,8 +244,8 @@ export class SimCluster {
   }
 
   /**
-   * Starts machines with empty disks that bootstrap another cluster with this cluster's node names.
-   * The last one uses the address of this cluster's node. No checker observes them.
+   * Creates machines with empty disks that bootstrap another cluster with this cluster's node
+   * names. The last one uses the address of this cluster's node. No checker observes them.
    */
   foundAnother(ids: readonly NodeId[], { byName = true } = {}): readonly SimNode[] {
     const last = ids.at(-1);
@@ -275,7 +278,7 @@ export class SimCluster {
     this.trace.event(this.now, `a new cluster begins with ${from.id}`);
   }
 
-  /** Runs the world, with checks of the whole cluster every virtual second. */
+  /** Runs the world, with checks of the whole cluster every two virtual seconds. */
   runFor(milliseconds: number): void {
     const end = this.now + milliseconds;
     while (this.now < end) {
@@ -573,7 +576,7 @@ export class SimCluster {
     this.#startedEmpty(shard, restored);
   }
 
-  /** From now on clients may miss what the shard had. */
+  /** Records that clients may miss the shard's earlier items from now on. */
   #startedEmpty(shard: ShardId, index: number, kept: readonly string[] = []): void {
     this.#coldStarts.push({ at: this.now, slots: this.#slotsAt(shard, index), kept });
   }

@@ -9,7 +9,7 @@ import type { Scheduler } from "./scheduler.js";
 /** A committed change in the log. */
 export type LogEntry = {
   readonly id: number;
-  /** undefined = the log does not say what changed. */
+  /** Undefined if the log does not identify the changed rows. */
   readonly key: string | undefined;
   /** The number of other, unread rows that the same transaction changes first. */
   readonly others: number;
@@ -129,7 +129,7 @@ export class SimDatabase {
     return this.#log.filter(({ end }) => end > position);
   }
 
-  /** Removes the log that slots hold. */
+  /** Invalidates all slots, as if their WAL had been removed. */
   loseSlots(): void {
     for (const name of this.slots.keys()) this.lostSlots.add(name);
   }

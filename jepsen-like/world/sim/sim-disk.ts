@@ -162,7 +162,7 @@ export class SimDisk {
 
   /**
    * Flips a bit of a record, simulating media corruption, and returns where. A process must not
-   * start on it. undefined = there is no record to damage, or one is damaged already.
+   * start on it. Returns undefined if there is no record to damage, or one is damaged already.
    */
   flipBit(): string | undefined {
     if (this.#rot !== undefined) return undefined;
@@ -177,7 +177,7 @@ export class SimDisk {
     return `bit ${bit} of ${typeof record === "number" ? `entry ${record}` : `the ${record}`}`;
   }
 
-  /** Whether a damaged record is needed by every start. */
+  /** Whether a record that startup needs is corrupt. */
   get rotten(): boolean {
     return this.#rot !== undefined;
   }

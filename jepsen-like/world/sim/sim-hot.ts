@@ -88,7 +88,7 @@ export class SimHot {
 
   /**
    * Reads the key once.
-   * @param age how old the response may be; undefined = it must be the latest value
+   * @param age how old the response may be; undefined requires the latest value
    */
   read(age: number | undefined, done: (value: string) => void = () => undefined): void {
     const { scheduler, random, door, answers, namespace, id } = this.#options;

@@ -16,11 +16,13 @@ type File = {
   isListed: boolean;
 };
 
-/** `lost` = nothing unsynced survives; `random` = any part of each file's tail does. */
+/** With `lost`, no unsynced data survives. With `random`, a prefix of each file's tail does. */
 export type PowerCut = "lost" | "random";
 
 export class SimJournal {
-  /** `full` = appends fail, perhaps after a part; `failing` = syncs do; `unreadable` = reads. */
+  /**
+   * `full` fails appends (possibly midway), `failing` fails syncs, and `unreadable` fails reads.
+   */
   fault: "full" | "failing" | "unreadable" | undefined;
   /** Milliseconds that a sync or a read takes, at most. */
   delayMsMax = 4;
@@ -132,7 +134,7 @@ export class SimJournal {
   }
 
   /**
-   * Flips a bit; false = there is none.
+   * Flips a bit. Returns false if there is no data.
    * @param back how far before the end of the newest file; default: anywhere
    */
   flipBit(back?: number): boolean {

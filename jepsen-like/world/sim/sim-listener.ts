@@ -23,19 +23,19 @@ export type Attempt =
   /** A flush is effective on every shard. */
   | { readonly kind: "flushed" }
   | { readonly kind: "replied"; readonly reply: OperatorReply }
-  /** No connection: it definitely did not happen. */
+  /** The connection failed, so the request definitely had no effect. */
   | { readonly kind: "unreachable" }
   /** The connection broke or timed out, so the outcome is unknown. */
   | { readonly kind: "lost" };
 
-/** The response to an operator: of a change, or the result of a read. */
+/** The response to an admin change or read. */
 export type OperatorReply =
   | { readonly kind: "changed"; readonly index: number; readonly value: number }
   | { readonly kind: "seen"; readonly namespace: SeenNamespace | undefined };
 
 /** A client's request: for one shard, for many, or for the shard map. */
 export type Question =
-  /** `epoch` = by which the client routed; 0 = none. */
+  /** `epoch` is the one by which the client routed, or 0. */
   | { readonly kind: "data"; readonly request: DataRequest; readonly epoch: number }
   | { readonly kind: "map" }
   /** An admin service call. */
@@ -57,7 +57,7 @@ export type Question =
       readonly wholeNamespace: boolean;
       /** Default: IN_SYNC. */
       readonly wait?: "IN_SYNC" | "REGION" | "ALL";
-      /** The caller's. Default: the node's. */
+      /** The caller's region. Defaults to the node's. */
       readonly region?: string;
     };
 
@@ -186,7 +186,7 @@ export class SimListener {
     }
   }
 
-  /** One invalidation in three is soft if no reader takes stale values: it makes no difference. */
+  /** Makes every third tag or namespace invalidation soft, where no reader accepts stale values. */
   #isSoft({ namespace, keys }: Extract<Question, { kind: "invalidate" }>): boolean {
     return namespace !== "loaded" && keys === undefined && this.#invalidations++ % 3 === 2;
   }

@@ -159,7 +159,7 @@ export class SimLoader {
     return { kind: "data", request: { kind: "delete", namespace, key: utf8(key) }, epoch: 0 };
   }
 
-  /** Tries the nodes in turn until one succeeds; undefined = timed out. */
+  /** Retries at random nodes until one succeeds. Passes undefined on a timeout or final error. */
   #ask(
     request: Question,
     done: (attempt: Attempt | undefined) => void,

@@ -105,7 +105,10 @@ export class SimNear {
     this.#isPaused = isStill;
   }
 
-  /** The near value of a key, if it is fresh enough for the read; the cluster is not asked. */
+  /**
+   * The near-cached value of a key, if it is fresh enough for the read; the cluster is not
+   * contacted.
+   */
   near(namespace: string, key: string, fresh: Freshness = {}): string | undefined {
     const { scheduler, answers, facts, id } = this.#options;
     const item = this.#reader(namespace).find(key, fresh);
@@ -118,8 +121,8 @@ export class SimNear {
   }
 
   /**
-   * Reads a key from the cluster and keeps the value. `done` learns whether it answered.
-   * @param lateMs how long the response is in progress
+   * Reads a key, from the cluster if it is not near-cached, and caches the value.
+   * @param lateMs an extra delay for the response
    */
   read(namespace: string, key: string, done: () => void = () => undefined, lateMs = 0): void {
     if (this.near(namespace, key) !== undefined) {

@@ -56,7 +56,7 @@ type Endpoint = {
   readonly facts: PeerFacts;
   /** The address for other nodes. */
   readonly address: string;
-  /** The addresses at which it looks for others. */
+  /** The addresses that it dials for each peer. */
   readonly addresses: Map<NodeId, readonly string[]>;
   /** The cluster's version as this process knows it. */
   version: ClusterVersion;
@@ -67,7 +67,7 @@ type Endpoint = {
   onLoss: ((peer: NodeId) => void) | undefined;
   /** The peers for which a call of `onLoss` is scheduled, and its time. */
   readonly lossDue: Map<NodeId, number>;
-  /** Receives processes that connect. */
+  /** Decides whether to admit a connecting process. */
   receive: ((guest: PeerProcess, others: readonly PeerProcess[]) => Admission) | undefined;
   /** Receives the admission decisions of other processes. */
   hearReception: ((by: NodeId, admission: Admission) => void) | undefined;
@@ -123,7 +123,7 @@ export class SimNetwork {
   #lost = 0;
   /** Disables random drops, duplicates and delays. */
   calm = false;
-  /** Set by a directed scenario: true = it took the message, which is not delivered. */
+  /** Set by a directed scenario. If it returns true, the message is not delivered. */
   intercept: ((sent: Sent) => boolean) | undefined;
 
   constructor(options: {
@@ -227,7 +227,7 @@ export class SimNetwork {
     return this.#endpoints.get(node) ?? [];
   }
 
-  /** The process that another one finds under a name, at the likeliest address. */
+  /** Resolves a node id to the process at the first reachable address that the source knows. */
   #endpointOf(source: Endpoint, to: NodeId): Endpoint | undefined {
     const living = this.#processesOf(to).filter(({ process }) => process.alive);
     const there = (source.addresses.get(to) ?? []).flatMap((address) => {
@@ -327,7 +327,7 @@ export class SimNetwork {
     this.#link(from, to).cut = mode;
   }
 
-  /** Since when every message in this direction has got through; infinity = it does not. */
+  /** The time since which this direction has been healthy; Infinity if it is not. */
   openSince(from: NodeId, to: NodeId): number {
     const { cut, extraDelayMs, extraDropChance, openSince } = this.#link(from, to);
     const isHealthy = cut === undefined && extraDelayMs + extraDropChance === 0;
@@ -417,7 +417,7 @@ export class SimNetwork {
     const arrival = Math.max(this.#scheduler.now + delay, link.lastArrival[queue]);
     link.lastArrival[queue] = arrival;
     this.#scheduler.at(arrival, () => {
-      // Lost if the target process has died; one that only is paused gets it later.
+      // Lost if the target process has died; a paused one gets it later.
       if (!target.process.alive || !this.#processesOf(target.node).includes(target)) {
         if (isCall(message)) this.#reportLoss(source, target.node, resetMs);
         return;

@@ -92,7 +92,7 @@ export type SimNodeOptions = {
   /** The rate of this machine's clock relative to true time. */
   readonly clockRate: number;
   readonly timerLateMsMax: number;
-  /** The real memory for items, whatever the node reports; undefined = no limit. */
+  /** The real memory for items, whatever the node reports; undefined means no limit. */
   readonly itemBytesMax: number | undefined;
   /** As in the cluster's knobs. */
   readonly requestMs: number | undefined;
@@ -126,7 +126,7 @@ const engineLimits = { tagStampsMax: 4, tagsRememberedMax: 2, keyStampBuckets: 6
 /** Small pages: engines start quickly, and items move between them. */
 const engineMemory = { pageBytes: 4096 };
 const memoryBytes = 1024 ** 3;
-/** The time between a sleep and a wall clock that is set back is longer than a lease. */
+/** The minimum time between a suspend and a backward wall clock jump. It exceeds a lease. */
 const clocksApartMs = 5000;
 /** How long a process that was asked to stop may take. */
 const leaveMs = 5000;
@@ -137,7 +137,7 @@ const sealMs = 2000;
 const lastOutputMs = 5;
 
 export class SimNode {
-  /** How long its long operations take; undefined = a random short time. */
+  /** How long its long operations take. Defaults to a random short time. */
   longStepMs: number | undefined;
   /** Adds listeners to a new process. */
   onStart: ((running: RunningNode) => void) | undefined;
@@ -157,10 +157,12 @@ export class SimNode {
   /** Whether its store is useless, since the node was removed from the cluster. */
   #removed = false;
   #running: RunningNode | undefined;
-  /** The disk of a replacement elsewhere, and the replaced process that still lives. */
+  /** The disk of a replacement elsewhere, and the replaced process that is still running. */
   #spare: SimDisk | undefined;
   #ghost: RunningNode | undefined;
-  /** A second process of the same name on a machine with an address of its own, and its disk. */
+  /**
+   * A second process with the same node id on a machine with an address of its own, and its disk.
+   */
   #twin: { readonly running: RunningNode; readonly disk: SimDisk } | undefined;
   #isStopRequested: RunningNode | undefined;
   #boots = 0;
@@ -185,12 +187,12 @@ export class SimNode {
     return this.#disk;
   }
 
-  /** The process that runs here, even if it is paused; undefined = none. */
+  /** The process that runs here, even if it is paused. */
   get running(): RunningNode | undefined {
     return this.#running;
   }
 
-  /** Every process that lives under this node's name, including a replaced one. */
+  /** Every process that runs under this node id, including a replaced one. */
   processes(): RunningNode[] {
     return [this.#running, this.#ghost, this.#twin?.running].filter((one) => one !== undefined);
   }
@@ -320,9 +322,9 @@ export class SimNode {
   }
 
   /**
-   * Starts a process under the same name on another machine, with an empty disk or a copy of this
-   * one, while the present one keeps running. No message reaches the old one any more, but its own
-   * messages still arrive.
+   * Starts a process under the same node id on another machine, with an empty disk or a copy of
+   * this one, while the current one keeps running. No message reaches the old one any more, but its
+   * own messages still arrive.
    */
   replace(disk: "empty" | "copied" = "empty"): boolean {
     const isAlone = this.#twin === undefined && this.#spare === undefined;
@@ -351,7 +353,7 @@ export class SimNode {
     return true;
   }
 
-  /** The second process of this name; undefined = it has ended. */
+  /** The second process with this node id, if it is running. */
   get twin(): RunningNode | undefined {
     return this.#twin?.running;
   }
@@ -375,7 +377,7 @@ export class SimNode {
     this.boot();
   }
 
-  /** The process dies, and another starts under the same name on an empty disk. */
+  /** The process dies, and another starts under the same node id on an empty disk. */
   restartEmpty(): boolean {
     const isAlone = this.#twin === undefined && this.#spare === undefined;
     if (this.#running === undefined || !isAlone) return false;
@@ -469,7 +471,7 @@ export class SimNode {
     this.#running?.process.resume();
   }
 
-  /** Sets the callback for the end of a process here. */
+  /** Registers a callback for the exit of a process on this machine. */
   onEnd(listener: () => void): void {
     this.#onEnd.push(listener);
   }
@@ -521,7 +523,7 @@ export class SimNode {
     });
   }
 
-  /** How busy the process is, by the requests that it has taken. */
+  /** Options that derive the process's utilization from its request count. */
   #effort(served: RunningNode["served"]): Pick<NodeOptions, "busyShare" | "requestsPerSecondMin"> {
     const { requestMs, scheduler } = this.#options;
     if (requestMs === undefined) return {};

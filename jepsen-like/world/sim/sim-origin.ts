@@ -84,7 +84,7 @@ export class SimOrigin {
     this.disconnect();
   }
 
-  /** The connection breaks; or the process dies, if nobody connects it again. */
+  /** Simulates a broken connection, or a crash if `connect` is never called again. */
   disconnect(): void {
     this.#followed = this.#feed?.reached ?? this.#followed;
     this.#connection++;
@@ -141,7 +141,7 @@ export class SimOrigin {
     this.#watch(this.#feed);
   }
 
-  /** Reads the log by the current schema snapshot from now on. */
+  /** Decodes the log with the current schema snapshot from now on. */
   #take(): void {
     const { database, mayBeKept = true } = this.#options;
     // The rows of another table are not invalidated yet.
@@ -241,7 +241,7 @@ export class SimOrigin {
     }
   }
 
-  /** Tries the nodes in turn until one returns a receipt. */
+  /** Tries random nodes until one returns a receipt. */
   #retry(request: Question, done: () => void): void {
     const { door, random, nodes } = this.#options;
     const connection = this.#connection;

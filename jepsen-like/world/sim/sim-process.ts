@@ -75,7 +75,7 @@ export class SimProcess {
     this.#awakeSince = this.#scheduler.now;
   }
 
-  /** Since when it has run without a pause; Infinity = it is not running. */
+  /** The time since which it has run without a pause; Infinity if it is not running. */
   get awakeSince(): number {
     return this.#alive && this.#stops === 0 ? this.#awakeSince : Number.POSITIVE_INFINITY;
   }

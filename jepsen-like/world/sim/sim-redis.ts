@@ -31,7 +31,7 @@ export class SimRedis implements Network {
   readonly #cluster: SimCluster;
   readonly #served = new Map<string, Served>();
 
-  /** @param perClient a rate limit; undefined = none */
+  /** @param perClient a rate limit, if any */
   constructor(cluster: SimCluster, runtime: AsyncRuntime, perClient: number | undefined) {
     this.#cluster = cluster;
     this.nodes = [...cluster.nodes.keys()];
@@ -145,7 +145,7 @@ class SimSocket extends EventEmitter implements Wire {
 
   write(bytes: Uint8Array): boolean {
     const copy = new Uint8Array(bytes);
-    // The client's kernel answers with a reset.
+    // The client's kernel responds with a reset.
     if (this.#hasHungUp) this.toNode(() => this.destroy());
     else this.#cluster.scheduler.after(latencyMs, () => this.#decode(copy));
     return true;

@@ -2,7 +2,7 @@
 
 import type { SettingsChange } from "../../../src/model/cluster-settings.js";
 
-/** The regions of a simulated cluster, and what its operator asks for. */
+/** The regions of a simulated cluster, and its region settings. */
 export type RegionKnobs = {
   /** The regions of n1, n2, …. */
   readonly of: readonly string[];

@@ -1,4 +1,4 @@
-// What a seed of the protocol scenario decides: the cluster's settings and its faults.
+// Derives the cluster's settings and faults from a seed of the protocol scenario.
 
 import { Random } from "../../../../src/base/random.js";
 import { type WorkloadName, workloads } from "../../../protocols/run-round.js";

@@ -11,7 +11,7 @@ import { type DatabaseReplica, ReplicatedDatabase } from "./replicated-database.
 export type LinkedRegion = {
   readonly name: string;
   readonly cluster: SimCluster;
-  /** What its loaders read from. Without any, they read the primary database. */
+  /** The database replicas that its loaders read. If empty, they read the primary database. */
   readonly replicas: readonly DatabaseReplica[];
   isPartitioned: boolean;
 };
