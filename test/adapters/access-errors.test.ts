@@ -13,19 +13,19 @@ import { FakeCache } from "../../src/sdk/testing.js";
 type Use = (cache: FakeCache) => () => Promise<unknown>;
 
 const warning: Record<string, Use> = {
-  "a read of Keyv": (cache) => {
+  "a Keyv read": (cache) => {
     const keyv = new Keyv({ store: new KeyvHoldfast(cache) });
     return () => keyv.get("key");
   },
-  "a write of Keyv": (cache) => {
+  "a Keyv write": (cache) => {
     const keyv = new Keyv({ store: new KeyvHoldfast(cache) });
     return () => keyv.set("key", 1);
   },
-  "a read of Next.js": (cache) => {
+  "a Next.js read": (cache) => {
     const Handler = createCacheHandler(cache);
     return () => new Handler().get("key", { kind: "FETCH" });
   },
-  "a revalidation of Next.js": (cache) => {
+  "a Next.js revalidation": (cache) => {
     const handler = createUseCacheHandler(cache);
     return () => handler.updateTags(["tag"]);
   },

@@ -124,7 +124,7 @@ export const drizzleQueries: Readonly<Record<string, (from: DrizzleDb) => Promis
     const admins = from.select({ id: users.id }).from(users).where(eq(users.role, "admin"));
     return from.select().from(posts).where(inArray(posts.ownerId, admins)).orderBy(posts.id);
   },
-  "parts with names, groups and functions": (from) => {
+  "CTEs, grouping and functions": (from) => {
     const owners = from.$with("owners").as(from.select({ id: posts.ownerId }).from(posts));
     return from
       .with(owners)

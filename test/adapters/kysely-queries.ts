@@ -82,7 +82,7 @@ export const kyselyQueries: Readonly<Record<string, Query>> = {
         ).as("mother"),
       ])
       .orderBy("id"),
-  "parts with names, groups and functions": (from) =>
+  "CTEs, grouping and functions": (from) =>
     from
       .with("owners", (qb) => qb.selectFrom("pet").select("owner_id").distinct())
       .selectFrom("owners")

@@ -6,7 +6,7 @@ import { FrameWriter } from "../../src/wire/frame-writer.js";
 import { ItemFrame } from "../../src/wire/request-frames.js";
 import { listener } from "../service/fast-path-client.js";
 
-/** A listener whose process pauses after it has read the clock. */
+/** A fast path whose process pauses after its first clock read. */
 function pausing() {
   const { plain, node } = listener();
   const times = [10, 2000];

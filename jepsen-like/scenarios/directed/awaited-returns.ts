@@ -18,7 +18,7 @@ function guest(stage: Stage, number = 5): SimNode {
 function begin(stage: Stage): void {
   stage.until("version 3", () => stage.cluster.control.newest.clusterVersion >= 3);
   stage.changeSettings({ copies: 2, returnWaitMs: waitMs });
-  stage.eventually("two copies of each shard", () => {
+  stage.eventually("two replicas of each shard", () => {
     return stage.cluster.control.newest.shards.every((shard) => replicasOf(shard).length === 2);
   });
 }
@@ -50,7 +50,7 @@ const awaited: Directed = {
     begin(stage);
     const node = guest(stage);
     const roles = rolesOf(stage, node);
-    stage.assume(roles.length > 0, "the node has copies");
+    stage.assume(roles.length > 0, "the node has replicas");
     leave(stage, node);
     // A new leader continues with the same wait.
     stage.runFor(waitMs / 2);
@@ -62,7 +62,7 @@ const awaited: Directed = {
       "replicas were rebuilt during the wait",
     );
     node.boot();
-    stage.eventually("its copies in sync", () => stage.isWhole());
+    stage.eventually("its replicas in sync", () => stage.isWhole());
     stage.demand(`${rolesOf(stage, node)}` === `${roles}`, "I22", "its assignments changed");
   },
 };
@@ -82,7 +82,7 @@ const neverBack: Directed = {
       return stage.others(leader).some((one) => one.running?.driver.raftStatus().role === "leader");
     });
     stage.resume(leader);
-    stage.eventually("two other copies", () => inSyncBut(stage, node) === 2, waitMs * 0.9);
+    stage.eventually("two other replicas", () => inSyncBut(stage, node) === 2, waitMs * 0.9);
   },
 };
 
@@ -98,7 +98,7 @@ const fastClocks: Directed = {
     stage.runFor(2 * stage.fullLeaseMs);
     leave(stage, node);
     const kept = rolesOf(stage, node).length;
-    stage.assume(kept > 0, "the node has copies");
+    stage.assume(kept > 0, "the node has replicas");
     stage.pause(leader);
     stage.eventually("another leader", () => {
       return stage.others(leader).some((one) => one.running?.driver.raftStatus().role === "leader");
@@ -119,7 +119,7 @@ const secondAbsence: Directed = {
     leave(stage, guest(stage));
     leave(stage, guest(stage, 4));
     stage.eventually(
-      "two copies of each shard",
+      "two replicas of each shard",
       () => stage.cluster.control.newest.shards.every(({ inSync }) => inSync.length === 2),
       waitMs / 2,
     );
@@ -157,7 +157,7 @@ const stoppedTogether: Directed = {
   script(stage) {
     begin(stage);
     stage.changeSettings({ copies: 1, returnWaitMs: 120_000 });
-    stage.until("one copy of each shard", () => {
+    stage.until("one replica of each shard", () => {
       return stage.cluster.control.newest.shards.every((shard) => replicasOf(shard).length === 1);
     });
     const late = [guest(stage), guest(stage, 4)];
@@ -168,7 +168,7 @@ const stoppedTogether: Directed = {
     for (const node of stage.others(...late)) node.boot();
     stage.runFor(15_000);
     for (const node of late) node.boot();
-    stage.eventually("a whole cluster", () => stage.isWhole());
+    stage.eventually("a healthy cluster", () => stage.isWhole());
     for (const [id, value] of values.entries()) {
       stage.demand(stage.get(stage.keyIn(id)) === value, "I10", `shard ${id} has lost its value`);
     }

@@ -56,7 +56,7 @@ function request(stage: Stage, node: SimNode, requestId: string, command: Comman
       changed = answer;
     });
   });
-  stage.until("an answer to an operator", () => changed !== undefined);
+  stage.until("a response to an operator", () => changed !== undefined);
   if (changed === undefined) throw new Error("unreachable: it was answered");
   return changed;
 }
@@ -101,11 +101,11 @@ function createdElsewhere(stage: Stage): void {
   const write = send(stage, primary, { kind: "data", request, epoch: 0 });
   stage.runFor(50);
   late.release();
-  stage.until("both answers", () => write.answer !== undefined && wasEffective !== undefined);
+  stage.until("both responses", () => write.answer !== undefined && wasEffective !== undefined);
   stage.demand(
     answerText(write.answer) === "STORED",
     "admin",
-    `the write was told ${answerText(write.answer)}`,
+    `the write got ${answerText(write.answer)}`,
   );
   stage.demand(wasEffective === true, "admin", "no version is effective before it is known");
   const unknown = call(stage, primary, setRequest("k", "1", { namespace: "none" }));
@@ -162,7 +162,7 @@ function mapFollowed(stage: Stage): void {
   for (let i = 0; i < 3; i++) {
     const from = stage.primary(shard);
     stage.handOver(shard, stage.others(from)[0] ?? from);
-    stage.eventually("a hand-over", () => stage.primary(shard) !== from);
+    stage.eventually("a handover", () => stage.primary(shard) !== from);
     stage.runFor(100);
   }
   stage.kill(primary);

@@ -139,7 +139,7 @@ const coldStart: Directed = {
     stage.assume(fence > 0, "the lock is free");
     for (const node of stage.others()) stage.kill(node);
     stage.cluster.bootAll();
-    stage.eventually("a whole cluster", () => stage.isWhole());
+    stage.eventually("a healthy cluster", () => stage.isWhole());
     let next = 0;
     while (next === 0 && stage.now < requestedAt + ttlMs + 15_000) {
       stage.runFor(5000);

@@ -51,7 +51,7 @@ export function insist(stage: Stage, request: DataRequest) {
   for (const until = stage.now + 15_000; ; stage.runFor(50)) {
     const answer = call(stage, runningNode(stage), request);
     if (answer.kind === "reply") return answer.reply;
-    stage.demand(stage.now < until, "I22", `${request.namespace} answers ${answerText(answer)}`);
+    stage.demand(stage.now < until, "I22", `${request.namespace} returned ${answerText(answer)}`);
   }
 }
 
@@ -144,5 +144,5 @@ export function requireOutcome(stage: Stage, outcome: Outcome, expected: Outcome
 }
 
 export function awaitWhole(stage: Stage): void {
-  stage.eventually("a whole cluster", () => stage.isWhole());
+  stage.eventually("a healthy cluster", () => stage.isWhole());
 }

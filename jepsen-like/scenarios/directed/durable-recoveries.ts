@@ -77,7 +77,7 @@ const awaited: Directed = {
     stage.runFor(3000);
     for (const mode of ["linearizable", "any"] as const) {
       const answer = answerText(call(stage, interim, getRequest("key-0", mode, jobs)));
-      stage.demand(answer === "NOT_ENOUGH_REPLICAS", "I44", `a closed shard answers ${answer}`);
+      stage.demand(answer === "NOT_ENOUGH_REPLICAS", "I44", `a closed shard returned ${answer}`);
     }
     // Use the read path of a backup.
     const { driver, clock } = stage.running(interim);
@@ -202,7 +202,7 @@ const departed: Directed = {
     const { driver } = stage.running(primary);
     stage.eventually("a smaller in-sync set", () => driver.state.shards[0]?.inSync.length === 1);
     const asking = beginPut(stage, primary, "alone", "");
-    stage.eventually("an answer", () => asking.answer !== undefined);
+    stage.eventually("a response", () => asking.answer !== undefined);
     stage.demand(!isStored(asking) || !isMember(), "I44", "a member lacks an acknowledged write");
     for (const node of stage.others()) node.disk.slow(0);
   },

@@ -59,7 +59,7 @@ const duringHandOver: Directed = {
     stage.begin({ key: stage.keyIn(shard), action: set, at: [primary] });
     stage.runFor(20);
     stage.handOver(shard, target);
-    stage.until("a hand-over", () => stage.shard(shard).pendingOp !== undefined);
+    stage.until("a handover", () => stage.shard(shard).pendingOp !== undefined);
     stage.cut([primary], stage.others(primary));
     successor(stage, shard, primary);
   },
@@ -98,7 +98,7 @@ const cold: Directed = {
 
 const awaitsReplicas: Directed = {
   name: "failover-awaits-copies",
-  rule: "§6.7 a copy that may come back is awaited before a shard is started empty",
+  rule: "§6.7 a replica that may come back is awaited before a shard is started empty",
   knobs: quietLeader,
   script(stage) {
     const { shard, primary, backups } = castWithoutLeader(stage);
@@ -110,7 +110,7 @@ const awaitsReplicas: Directed = {
     for (const node of [primary, ...backups]) stage.resume(node);
     stage.eventually("a primary", () => stage.serves(stage.primary(shard), shard));
     const answer = stage.get(key);
-    stage.demand(answer === value, "I10", `${key} is ${answer} although its copies came back`);
+    stage.demand(answer === value, "I10", `${key} is ${answer} although its replicas came back`);
   },
 };
 

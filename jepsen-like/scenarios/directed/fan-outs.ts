@@ -44,7 +44,7 @@ export function beginInvalidation(
 /** Invalidates a whole namespace through a node, and returns the caller's response. */
 function invalidate(stage: Stage, at: SimNode, timeoutMs: number): Invalidated {
   const results = beginInvalidation(stage, at, timeoutMs);
-  stage.eventually("an answer to an invalidation", () => results.length > 0, 2 * timeoutMs);
+  stage.eventually("a response to an invalidation", () => results.length > 0, 2 * timeoutMs);
   const [first] = results;
   if (first === undefined) throw new Error("unreachable: there is a result");
   return first;
@@ -62,7 +62,7 @@ const lateAnswers: Directed = {
     for (const { id, primary } of stage.cluster.control.newest.shards) {
       if (successor === undefined || primary?.node !== leader.id) continue;
       stage.handOver(id, successor);
-      stage.eventually("a hand-over", () => stage.serves(successor, id));
+      stage.eventually("a handover", () => stage.serves(successor, id));
     }
     const late = stage.others(leader).map((from) => {
       return stage.drop({ from, to: leader, kind: "answer" });
@@ -141,7 +141,7 @@ const refusedFirst: Directed = {
     // Shard 1 applies the invalidation, but receives no acks from its replicas.
     const acks = stage.drop({ replication: aboutShard(1, "ack") });
     const results = beginInvalidation(stage, leader, 400, { namespace });
-    stage.eventually("an answer to an invalidation", () => results.length > 0, 1000);
+    stage.eventually("a response to an invalidation", () => results.length > 0, 1000);
     acks.discard();
     alone.discard();
     stage.runFor(1000);
@@ -163,11 +163,11 @@ const tracesInTheWay: Directed = {
     settle(stage);
     const leader = stage.leader();
     const [behind] = stage.others(stage.primary(0));
-    stage.assume(behind !== undefined, "there is another copy");
+    stage.assume(behind !== undefined, "there is another replica");
     if (behind === undefined) return;
     // One replica of shard 0 lags for a while, like one that is catching up.
     const lag = stage.drop({ from: behind, replication: aboutShard(0, "ack", "resume") });
-    stage.until("a copy that lags", () => stage.shard(0).inSync.length === 2);
+    stage.until("a replica that lags", () => stage.shard(0).inSync.length === 2);
     const traced: Invalidated[][] = [];
     for (let i = 0; i < 300; i++) {
       traced.push(beginInvalidation(stage, leader, 1000));
@@ -186,7 +186,7 @@ const tracesInTheWay: Directed = {
       wholeNamespace: false,
       wait: "ALL",
     });
-    stage.eventually("an answer to an invalidation", () => last.length > 0, 4000);
+    stage.eventually("a response to an invalidation", () => last.length > 0, 4000);
     lag.discard();
     const [first] = last;
     const why = first?.ok === true ? first.receipt.parts[0]?.error?.message : first?.error.message;
@@ -247,11 +247,11 @@ const splitWhileOneLags: Directed = {
     stage.set(key);
     stage.runFor(100);
     const lag = stage.drop({ from: primary, to: behind, replication: aboutShard(shard) });
-    stage.until("a copy that lags", () => !isInSync(stage, shard, behind));
+    stage.until("a replica that lags", () => !isInSync(stage, shard, behind));
     const what = { keys: [utf8(key)], wholeNamespace: false, wait: "ALL" } as const;
     const results = beginInvalidation(stage, primary, 10_000, what);
     stage.runFor(200);
-    stage.assume(results.length === 0, "it waits for the copy that lags");
+    stage.assume(results.length === 0, "it waits for the replica that lags");
     // The new shard's replica catches up later than the old one's, as if it had more items.
     const part = stage.cluster.control.newest.shards.length;
     const later = stage.drop({ to: behind, replication: aboutShard(part) }, "strip");
@@ -259,7 +259,7 @@ const splitWhileOneLags: Directed = {
     stage.until("two shards", () => stage.cluster.control.newest.shards.length > part);
     stage.runFor(100);
     lag.discard();
-    stage.until("an answer", () => results.length > 0, 12_000);
+    stage.until("a response", () => results.length > 0, 12_000);
     const [first] = results;
     const isComplete = first?.ok === true && first.receipt.complete;
     const answer = answerText(call(stage, behind, getRequest(key, "any")));
@@ -295,7 +295,7 @@ const twoKeysOfOneShard: Directed = {
     const keys = [utf8(first), ...between, bytes];
     const what = { keys, wholeNamespace: false, wait: "ALL" } as const;
     const results = beginInvalidation(stage, leader, 2000, what);
-    stage.eventually("an answer to an invalidation", () => results.length > 0, 3000);
+    stage.eventually("a response to an invalidation", () => results.length > 0, 3000);
     const [result] = results;
     const isComplete = result?.ok === true && result.receipt.complete;
     const answer = answerText(call(stage, behind, getRequest(last, "any")));

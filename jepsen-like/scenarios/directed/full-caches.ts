@@ -345,7 +345,7 @@ const shortAbsence: Directed = {
       stage.cut([node], stage.others(node));
       stage.runFor(6000);
       stage.mend([node], stage.others(node));
-      stage.eventually("a whole cluster", () => stage.isWhole());
+      stage.eventually("a healthy cluster", () => stage.isWhole());
     }
     const left = storedBytes(stage);
     stage.demand(left >= before, "I42", `${left} of ${before} bytes are left`);
@@ -380,7 +380,7 @@ const stalledSessions: Directed = {
     stage.pause(holder);
     stage.runFor(6000);
     stage.resume(holder);
-    stage.eventually("a whole cluster", () => stage.isWhole());
+    stage.eventually("a healthy cluster", () => stage.isWhole());
     requireKept(stage, "sessions", sessions);
     stage.kill(holder);
     stage.eventually("a cold start", () =>

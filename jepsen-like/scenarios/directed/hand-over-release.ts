@@ -158,7 +158,7 @@ const targetDies: Directed = {
     stage.handOver(shard, target);
     untilAsked(stage, cast);
     stage.kill(target);
-    stage.eventually("an end of the hand-over", () => stage.serves(primary, shard));
+    stage.eventually("an end of the handover", () => stage.serves(primary, shard));
     stage.set(stage.keyIn(shard, "after"));
   },
 };
@@ -179,7 +179,7 @@ const twice: Directed = {
       lease: (message) => message.kind === "heartbeat" && message.released.length > 0,
     });
     stage.handOver(shard, lost);
-    stage.until("an aborted hand-over", () => {
+    stage.until("an aborted handover", () => {
       const record = stage.running(primary).driver.shard(shard as never)?.record;
       return record !== undefined && record.epoch > epoch && stage.serves(primary, shard);
     });
@@ -209,7 +209,7 @@ const whileWaiting: Directed = {
     });
     const next = stage.primary(shard);
     const target = backups.find((node) => node !== next && isInSync(stage, shard, node));
-    stage.assume(target !== undefined, "a third copy is in sync");
+    stage.assume(target !== undefined, "a third replica is in sync");
     // Retry on conflicts with concurrent changes to the shard.
     for (let attempt = 0; attempt < 10 && stage.primary(shard) === next; attempt++) {
       const isInProgress = stage.shard(shard).pendingOp !== undefined;
@@ -240,7 +240,7 @@ const plannedEnd: Directed = {
 
 const dropsLate: Directed = {
   name: "hand-over-drops-late",
-  rule: "§7 a copy that was removed is kept for two leases, and serves no reads meanwhile",
+  rule: "§7 a replica that was removed is kept for two leases, and serves no reads meanwhile",
   knobs: { nodes: 4, voters: 3, shards: 8 },
   script(stage) {
     const { shard, primary, backups } = castOf(stage);
@@ -250,17 +250,17 @@ const dropsLate: Directed = {
     stage.drop({ from: primary, to: removed, replication: aboutShard(shard) });
     stage.cut([removed], stage.others(removed));
     stage.until("a shrink", () => !isInSync(stage, shard, removed));
-    stage.until("another copy", () => stage.shard(shard).inSync.length === 3);
+    stage.until("another replica", () => stage.shard(shard).inSync.length === 3);
     stage.mend([removed], stage.others(removed));
     const replica = () => stage.running(removed).driver.shard(shard as never);
-    stage.until("the removal of a copy", () => replica()?.replica.role() === "none", 10_000);
+    stage.until("the removal of a replica", () => replica()?.replica.role() === "none", 10_000);
     // The node may soon get the shard again: that would be another replica.
     const kept = replica();
     const value = stage.set(key);
     const answer = stage.get(key, { linearizable: false, at: [removed] });
-    stage.demand(answer === value, "I14", `a removed copy answered ${answer}, not ${value}`);
+    stage.demand(answer === value, "I14", `a removed replica returned ${answer}, not ${value}`);
     stage.runFor(stage.settings.leaseMs);
-    stage.demand(replica() === kept, "I14", "a copy was dropped within two leases");
+    stage.demand(replica() === kept, "I14", "a replica was dropped within two leases");
   },
 };
 

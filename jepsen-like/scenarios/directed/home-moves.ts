@@ -68,7 +68,7 @@ const votesFirst: Directed = {
     stage.until("another home", () => homeOf(stage) === "us");
     const wrong = votersOf(stage).length > 0 ? problem(stage) : undefined;
     stage.demand(wrong === undefined, "I22", `us is home, and ${wrong}`);
-    stage.until("an answer", () => answer.ok !== undefined);
+    stage.until("a response", () => answer.ok !== undefined);
     stage.demand(answer.ok === true, "I22", "the change of home region was rejected");
   },
 };

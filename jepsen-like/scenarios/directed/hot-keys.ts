@@ -163,7 +163,7 @@ const strict: Directed = {
     client?.read(undefined, (answer) => {
       seen = answer;
     });
-    stage.until("an answer", () => seen !== undefined);
+    stage.until("a response", () => seen !== undefined);
     stage.demand(seen === value, "linearizability", `a read returns ${seen} after ${value}`);
     for (const one of clients) one.stop();
   },
@@ -195,7 +195,7 @@ const remembered: Directed = {
     const { id: shard, primary, backups } = stage.shardOffLeader();
     const holders = [primary, ...backups].map((member) => member?.node);
     const outsider = stage.others().find(({ id }) => !holders.includes(id));
-    if (outsider === undefined) throw new Error("unreachable: there are two copies and four nodes");
+    if (outsider === undefined) throw new Error("unreachable: two replicas on four nodes");
     const key = stage.keyIn(shard);
     const old = stage.set(key);
     readAt(stage, outsider, key);

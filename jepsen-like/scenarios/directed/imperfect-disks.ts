@@ -124,7 +124,7 @@ function damagedAnywhere(replicas: number): Directed {
         stage.eventually("a single segment", () => journal.fileCount === 1);
         if (random.chance(0.5)) {
           for (const one of stage.others()) one.close();
-          stage.until("their end", () => stage.others().every(({ running }) => !running));
+          stage.until("their exit", () => stage.others().every(({ running }) => !running));
           for (const { disk } of stage.others()) disk.damageCheckpoint();
         } else killAll(stage);
         const index = indexOf(stage);
@@ -201,7 +201,7 @@ const full: Directed = {
     for (const key of ["key-0", "key-1"]) {
       stage.runFor(1500);
       const asking = beginPut(stage, node, "growth", "");
-      stage.until("an answer", () => asking.answer !== undefined);
+      stage.until("a response", () => asking.answer !== undefined);
       stage.demand(!isStored(asking), "I22", "a nearly full disk took more data");
       insist(stage, { kind: "delete", namespace: jobs, key: utf8(key) });
       written.values.set(key, undefined);

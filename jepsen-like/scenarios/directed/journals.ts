@@ -92,7 +92,7 @@ const restarted: Directed = {
     const written = prepare(stage);
     const node = stage.primary(0);
     node.close();
-    stage.until("its end", () => node.running === undefined);
+    stage.until("its exit", () => node.running === undefined);
     node.boot();
     stage.eventually("a new segment beside the old one", () => node.disk.journal.fileCount > 1);
     stage.runFor(50);
@@ -335,7 +335,7 @@ const fullLast: Directed = {
       node.disk.journal.fault = fault;
       for (const key of ["first", "second"]) {
         const asking = beginPut(stage, node, key, "unwritten");
-        stage.until("an answer", () => asking.answer !== undefined);
+        stage.until("a response", () => asking.answer !== undefined);
         stage.demand(!isStored(asking), "I44", `a ${fault} disk took the ${key} write`);
       }
       stage.set("cache");

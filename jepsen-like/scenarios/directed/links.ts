@@ -156,7 +156,7 @@ const scripts: readonly Directed[] = [
       for (const one of keys) links.changed(source, one, { by: "delete" });
       stage.merge(0, 1);
       stage.runFor(1500);
-      stage.eventually("a whole cluster", () => stage.isWhole());
+      stage.eventually("a healthy cluster", () => stage.isWhole());
       const shards = stage.cluster.shardCount;
       stage.split(0);
       stage.eventually("a split", () => stage.cluster.shardCount > shards && stage.isWhole());
@@ -240,7 +240,7 @@ const scripts: readonly Directed[] = [
         stopAll(stage);
         stage.runFor(outageMs);
         stage.cluster.bootAll();
-        stage.eventually("a whole cluster", () => stage.isWhole());
+        stage.eventually("a healthy cluster", () => stage.isWhole());
         stage.runFor(1500);
         stage.eventually("an idle link", () => worker.isIdle);
         const status = links.statusOf(target, key);

@@ -152,7 +152,7 @@ const namespaceFreed: Directed = {
     stage.demand(
       answerText(waiting.answer) === "MISS",
       "load",
-      `the caller was told ${answerText(waiting.answer)}`,
+      `the caller got ${answerText(waiting.answer)}`,
     );
   },
 };
@@ -171,13 +171,13 @@ const handedOver: Directed = {
     stage.kill(successor);
     stage.runFor(50);
     successor.boot();
-    stage.eventually("a caught-up copy", () => isInSync(stage, shard, successor));
+    stage.eventually("a caught-up replica", () => isInSync(stage, shard, successor));
     call(stage, primary, setRequest(changed.key, "new", { namespace: changed.namespace }));
     stage.handOver(shard, successor);
-    stage.eventually("a hand-over", () => stage.serves(successor, shard));
+    stage.eventually("a handover", () => stage.serves(successor, shard));
     endTooLate(stage, successor, changed, late);
     const answer = answerText(call(stage, successor, { ...fillRequest(kept, good), tags: [] }));
-    stage.demand(answer === "STORED", "load", `a lease from before the hand-over: ${answer}`);
+    stage.demand(answer === "STORED", "load", `a lease from before the handover: ${answer}`);
   },
 };
 
@@ -216,14 +216,14 @@ const unacked: Directed = {
     stage.demand(
       waiting.answer === undefined,
       "I11",
-      `the caller was told ${answerText(waiting.answer)}`,
+      `the caller got ${answerText(waiting.answer)}`,
     );
     acks.release();
     stage.runFor(100);
     stage.demand(
       answerText(waiting.answer) === "HIT",
       "load",
-      `the caller was told ${answerText(waiting.answer)}`,
+      `the caller got ${answerText(waiting.answer)}`,
     );
   },
 };
@@ -243,7 +243,7 @@ const softened: Directed = {
     stage.kill(primary);
     const heir = successor(stage, shard, primary);
     const read = answerText(call(stage, heir, getRequest(item.key, "linearizable", namespace)));
-    stage.demand(read === "MISS", "I23", `a plain reader was told ${read}`);
+    stage.demand(read === "MISS", "I23", `a plain reader got ${read}`);
     const more = { lease: "if-miss-or-stale", acceptStale: true } as const;
     const load = answerText(call(stage, heir, loadRequest(item, more)));
     stage.demand(load === "STALE", "load", `getOrLoad got ${load}`);

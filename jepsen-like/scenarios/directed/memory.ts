@@ -37,7 +37,7 @@ function fill(stage: Stage): void {
 /** One node has a replica of every shard, but memory for only a third of the data. */
 const oneNodeShort: Directed = {
   name: "one-node-short-of-memory",
-  rule: "§8 budgets: copies keep up with their shards on nodes that are short of memory",
+  rule: "§8 budgets: replicas keep up with their shards on nodes that are short of memory",
   knobs: { lastNodeBytes: budget / 3 },
   script(stage) {
     const config = { max_bytes: `${budget}`, write_concern: "async" };
@@ -48,13 +48,13 @@ const oneNodeShort: Directed = {
     stage.runFor(stage.settings.leaseMs);
     fill(stage);
     const { copies } = stage.settings;
-    stage.eventually("all copies in sync", () =>
+    stage.eventually("all replicas in sync", () =>
       stage.cluster.control.newest.shards.every(({ inSync }) => inSync.length === copies),
     );
     // The replicas must also stay in sync.
     fill(stage);
     const behind = stage.cluster.control.newest.shards.find(({ inSync }) => inSync.length < copies);
-    stage.demand(behind === undefined, "I22", `shard ${behind?.id} has lost a copy`);
+    stage.demand(behind === undefined, "I22", `shard ${behind?.id} has lost a replica`);
   },
 };
 
@@ -93,7 +93,7 @@ const evictionInHandOver: Directed = {
     stage.until("the release begins", () => replica()?.releasing() === true);
     write(other.id, 16);
     for (const rule of lost) rule.release();
-    stage.eventually("the hand-over", () => replica()?.role() !== "primary");
+    stage.eventually("the handover", () => replica()?.role() !== "primary");
     write(other.id, 16);
   },
 };

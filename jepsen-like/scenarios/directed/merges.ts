@@ -188,7 +188,7 @@ const clocks: Directed = {
     stage.kill(node);
     stage.eventually("a cold start", () => stage.others(node).some((one) => stage.serves(one, 1)));
     node.boot();
-    stage.eventually("a whole cluster", () => stage.isWhole());
+    stage.eventually("a healthy cluster", () => stage.isWhole());
     const key = stage.keyIn(1);
     const limit = { kind: "limit", max: 1, periodMs, cost: 1 } as const;
     const step = coordinationStep({ namespace: "strict", key: utf8(`{${key}}`) }, limit);
@@ -230,7 +230,7 @@ const sessions: Directed = {
     stage.kill(cast.primary);
     stage.mend([cast.primary], stage.others(cast.primary));
     cast.primary.boot();
-    stage.eventually("a whole cluster", () => stage.isWhole());
+    stage.eventually("a healthy cluster", () => stage.isWhole());
     const demandBoth = (when: string): void => {
       for (const at of stage.others()) {
         const [own, others] = [
@@ -245,7 +245,7 @@ const sessions: Directed = {
     demandBoth("after a merge");
     restart(stage, 0, castOfShard(stage, 0).backups[0]);
     demandBoth("after a catch-up");
-    stage.eventually("a whole cluster", () => stage.isWhole());
+    stage.eventually("a healthy cluster", () => stage.isWhole());
     stage.split(0);
     stage.eventually("a split", () => stage.cluster.shardCount === 3);
     demandBoth("after a split");
@@ -272,7 +272,7 @@ const waiting: Directed = {
     });
     stage.runFor(20);
     late.release();
-    stage.eventually("all answers", () => asked.every(({ answer }) => answer !== undefined));
+    stage.eventually("all responses", () => asked.every(({ answer }) => answer !== undefined));
     const output = asked.map(({ answer }) => answerText(answer));
     const isStored = output.every((one) => one === "STORED");
     stage.demand(isStored, "I22", `sets during a merge ended ${output}`);
@@ -281,7 +281,7 @@ const waiting: Directed = {
 
 const lagging: Directed = {
   name: "merge-follower-lags",
-  rule: "§7 a copy that lacks a record of a part is caught up in full",
+  rule: "§7 a replica that lacks a record of a part is caught up in full",
   knobs: threeRegions(),
   script(stage) {
     const key = stage.keyIn(1);
@@ -295,7 +295,7 @@ const lagging: Directed = {
     stage.set(key);
     merge(stage);
     lag.discard();
-    stage.eventually("a whole cluster", () => stage.isWhole());
+    stage.eventually("a healthy cluster", () => stage.isWhole());
     const reply = read(stage, getRequest(key, "any"), follower);
     const value = typeof reply === "string" ? reply : new TextDecoder().decode(reply.value);
     stage.demand(value !== old, "I21", `a follower has kept ${old} in a merge`);
@@ -336,16 +336,16 @@ const idReturns: Directed = {
 
 const restarted: Directed = {
   name: "merge-and-restart",
-  rule: "§12 the copies of merged shards outlive a stop of the whole cluster",
+  rule: "§12 the replicas of merged shards outlive a stop of the whole cluster",
   knobs,
   script(stage) {
     const values = fill(stage);
     merge(stage);
-    stage.eventually("a whole cluster", () => stage.isWhole());
+    stage.eventually("a healthy cluster", () => stage.isWhole());
     stopAll(stage);
     stage.runFor(500);
     stage.cluster.bootAll();
-    stage.eventually("a whole cluster", () => stage.isWhole());
+    stage.eventually("a healthy cluster", () => stage.isWhole());
     requireAll(stage, values);
   },
 };

@@ -25,7 +25,7 @@ function begin(stage: Stage): MoveCast {
   const { shard, leader } = cast;
   const holders = replicasOf(stage.shard(shard)).map(({ node }) => node);
   const target = stage.others(leader).find(({ id }) => !holders.includes(id));
-  if (target === undefined) throw new Error(`every node has a copy of shard ${shard}`);
+  if (target === undefined) throw new Error(`every node has a replica of shard ${shard}`);
   const key = stage.keyIn(shard);
   return { ...cast, target, key, value: stage.set(key) };
 }
@@ -141,7 +141,7 @@ const carriesAll: Directed = {
     settled(stage, cast);
     stage.demand(stage.serves(target, shard), "I22", "the target of a move does not serve");
     const isGone = !replicasOf(stage.shard(shard)).some(({ node }) => node === primary.id);
-    stage.demand(isGone, "I22", "the source of a move still has its copy");
+    stage.demand(isGone, "I22", "the source of a move still has its replica");
     stage.demand(isInSync(stage, shard, target), "I22", "the target of a move is not in sync");
     demandItems();
   },
@@ -171,7 +171,7 @@ const chunkIsLost: Directed = {
 /** The log often reaches the new replica before it reaches the primary. */
 const replicaIsEarly: Directed = {
   name: "move-copy-reports-early",
-  rule: "§7 a copy that reports before its primary knows it need not report again",
+  rule: "§7 a replica that reports before its primary knows it need not report again",
   knobs,
   script(stage) {
     const cast = begin(stage);
@@ -185,7 +185,7 @@ const replicaIsEarly: Directed = {
     stage.assume(reports.seen === 1, "the report is not repeated yet");
     const repeated = stage.drop(report, "strip");
     update.release();
-    stage.eventually("the copy in sync", () => isInSync(stage, shard, target));
+    stage.eventually("the replica in sync", () => isInSync(stage, shard, target));
     repeated.stop();
     settled(stage, cast);
   },
@@ -193,16 +193,16 @@ const replicaIsEarly: Directed = {
 
 const handsOverAtOnce: Directed = {
   name: "move-hands-over-at-once",
-  rule: "§7 the entry that makes a move's target in sync begins the hand-over to it",
+  rule: "§7 the entry that makes a move's target in sync begins the handover to it",
   knobs,
   script(stage) {
     stage.until("version 2", () => stage.cluster.control.newest.clusterVersion >= 2);
     const cast = begin(stage);
     const { shard, target } = cast;
     stage.move(shard, target);
-    stage.until("the copy in sync", () => isInSync(stage, shard, target));
+    stage.until("the replica in sync", () => isInSync(stage, shard, target));
     const isBegun = stage.shard(shard).pendingOp !== undefined;
-    stage.demand(isBegun, "I22", "the hand-over of a move takes an entry of its own");
+    stage.demand(isBegun, "I22", "the handover of a move takes an entry of its own");
     settled(stage, cast);
     stage.demand(stage.serves(target, shard), "I22", "the target of a move does not serve");
   },
@@ -216,11 +216,11 @@ function moveTheOnlyReplica(stage: Stage): MoveCast {
   const { shard, primary: from, target: to, backups } = cast;
   const held = stage.hold({ from, to, replication: aboutShard(shard, "chunk") });
   stage.move(shard, to);
-  stage.until("a copy on its way", () => moveOf(stage, cast)?.phase === "moving");
+  stage.until("a replica on its way", () => moveOf(stage, cast)?.phase === "moving");
   const deaf = backups.map((backup) =>
     stage.hold({ from, to: backup, replication: aboutShard(shard, "append") }),
   );
-  stage.until("a lone copy", () => stage.shard(shard).inSync.length === 1);
+  stage.until("a lone replica", () => stage.shard(shard).inSync.length === 1);
   held.release();
   stage.until("a new primary", () => stage.cluster.primaryOf(shard) === to);
   for (const rule of deaf) rule.release();
@@ -229,7 +229,7 @@ function moveTheOnlyReplica(stage: Stage): MoveCast {
 
 const targetDiesAlone: Directed = {
   name: "move-of-the-only-copy",
-  rule: "§7 the old copy stays until enough others are in sync",
+  rule: "§7 the old replica stays until enough others are in sync",
   knobs,
   script(stage) {
     const cast = moveTheOnlyReplica(stage);
@@ -248,13 +248,13 @@ const sourceGoesLater: Directed = {
     const isGone = !replicasOf(stage.shard(cast.shard)).some(
       ({ node }) => node === cast.primary.id,
     );
-    stage.demand(isGone, "I22", "the source of a move still has its copy");
+    stage.demand(isGone, "I22", "the source of a move still has its replica");
   },
 };
 
 const joinsAgain: Directed = {
   name: "move-to-a-former-copy",
-  rule: "§7 late reports of a dropped copy do not silence the next copy in the same process",
+  rule: "§7 late reports of a dropped replica do not silence the next replica in the same process",
   knobs,
   script(stage) {
     const cast = begin(stage);
@@ -262,7 +262,7 @@ const joinsAgain: Directed = {
     const reports = stage.hold({ from: target, replication: aboutShard(shard, "resume") });
     const hasReplica = () => stage.running(target).driver.shard(shard as never) !== undefined;
     stage.move(shard, target);
-    stage.until("a joining copy", hasReplica);
+    stage.until("a joining replica", hasReplica);
     // In another epoch its reports have the next number.
     const successor = stage.others(primary).find((node) => isInSync(stage, shard, node));
     if (successor === undefined) throw new Error("unreachable: the shard has a backup");
@@ -270,20 +270,20 @@ const joinsAgain: Directed = {
     stage.until("the next epoch", () => stage.serves(successor, shard));
     stage.runFor(300);
     stage.cancelMove(shard);
-    stage.until("the end of that copy", () => !hasReplica());
+    stage.until("the end of that replica", () => !hasReplica());
     stage.move(shard, target);
-    stage.until("another joining copy", hasReplica);
+    stage.until("another joining replica", hasReplica);
     stage.runFor(50);
     stage.assume(stage.serves(successor, shard), "the epoch is still the same");
     reports.release();
-    stage.eventually("a copy in sync", () => isInSync(stage, shard, target));
+    stage.eventually("a replica in sync", () => isInSync(stage, shard, target));
     settled(stage, cast);
   },
 };
 
 const afterCancelled: Directed = {
   name: "move-after-cancelled",
-  rule: "§7 a joining copy of a move stays although there are enough copies",
+  rule: "§7 a joining replica of a move stays although there are enough replicas",
   knobs,
   script(stage) {
     const cast = begin(stage);
@@ -294,7 +294,7 @@ const afterCancelled: Directed = {
       lease: ({ kind }) => kind === "release-request",
     });
     stage.move(shard, target);
-    stage.until("a copy that is there", () => stage.shard(shard).pendingOp !== undefined);
+    stage.until("a replica that is there", () => stage.shard(shard).pendingOp !== undefined);
     const dropping = stage.hold({
       from: leader,
       to: primary,
@@ -306,12 +306,12 @@ const afterCancelled: Directed = {
     // For a while one replica too many is in sync. That must not affect the next move.
     const holders = replicasOf(stage.shard(shard)).map(({ node }) => node);
     const next = stage.others().find(({ id }) => !holders.includes(id));
-    stage.assume(next !== undefined, "a node is left without a copy");
+    stage.assume(next !== undefined, "a node is left without a replica");
     if (next === undefined) return;
     stage.move(shard, next);
     stage.until("the next move", () => moveOf(stage, cast) !== undefined);
     const id = moveOf(stage, cast)?.id ?? 0;
-    stage.until("its copy", () => {
+    stage.until("its replica", () => {
       return replicasOf(stage.shard(shard)).some(({ node }) => node === next.id);
     });
     stage.runFor(100);
@@ -332,7 +332,7 @@ const targetDrained: Directed = {
     const { shard, primary: from, target: to } = cast;
     const held = stage.hold({ from, to, replication: aboutShard(shard, "chunk") });
     stage.move(shard, to);
-    stage.until("a copy on its way", () => moveOf(stage, cast)?.phase === "moving");
+    stage.until("a replica on its way", () => moveOf(stage, cast)?.phase === "moving");
     stage.drain(to);
     const record = () => stage.cluster.control.newest.nodes.get(to.id);
     stage.until("a drain", () => record()?.drained === true);
@@ -357,7 +357,7 @@ const returnedEmpty: Directed = {
     const shards = (): readonly Shard[] => stage.cluster.control.newest.shards;
     const { copies } = stage.cluster.control.newest.settings;
     stage.kill(primary);
-    stage.until("copies elsewhere", () =>
+    stage.until("replicas elsewhere", () =>
       shards().every((one) => one.inSync.length >= copies && !inSyncHere(one)),
     );
     primary.boot();

@@ -455,7 +455,7 @@ const mergedUnheard: Directed = {
     stage.runFor(50);
     merge(stage);
     stage.assume(results.length === 0, "it waits for the near cache");
-    stage.eventually("an answer", () => results.length > 0);
+    stage.eventually("a response", () => results.length > 0);
     const [result] = results;
     const isComplete = result?.ok === true && result.receipt.complete;
     stage.demand(isComplete, "I22", "an invalidation has waited for a removed shard");

@@ -45,7 +45,7 @@ const getsItsShare: Directed = {
   knobs,
   script(stage) {
     join(stage, (node) => {
-      stage.eventually("a first copy", () => replicasOn(stage, node) > 0, withinMs);
+      stage.eventually("a first replica", () => replicasOn(stage, node) > 0, withinMs);
       const leader = stage.leader();
       stage.kill(leader);
       leader.boot();
@@ -62,7 +62,7 @@ const diesOnTheWay: Directed = {
   knobs,
   script(stage) {
     join(stage, (node) => {
-      stage.eventually("most copies", () => replicasOn(stage, node) >= share - 1, withinMs);
+      stage.eventually("most replicas", () => replicasOn(stage, node) >= share - 1, withinMs);
       node.terminate();
       stage.until(`the end of ${node.id}`, () => node.running === undefined);
       node.boot();
@@ -112,12 +112,12 @@ const splitsFew: Directed = {
     };
     stage.eventually("their shares", isSettled, 2 * withinMs);
     load.stop();
-    stage.eventually("the clients' answers", () => load.busy() === undefined);
+    stage.eventually("the clients' responses", () => load.busy() === undefined);
     const widths = new Set(control.newest.shards.map(({ slots }) => slots.hi - slots.lo + 1));
     stage.demand(count() === 64 && widths.size === 1, "I22", `it ends with ${count()} shards`);
     // A fifth of 192 replicas, to within a tenth.
     const isFair = given().every((replicas) => replicas >= 34);
-    stage.demand(isFair, "I22", `the newcomers have ${given().join(" and ")} copies`);
+    stage.demand(isFair, "I22", `the newcomers have ${given().join(" and ")} replicas`);
     keys.forEach((key, at) => {
       const value = stage.get(key);
       stage.demand(value === values[at], "I10", `${key} is ${value} after the splits`);

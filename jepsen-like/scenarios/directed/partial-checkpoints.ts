@@ -31,7 +31,7 @@ function has(stage: Stage, namespace: string, key: string): boolean {
 
 function stopAll(stage: Stage): void {
   for (const node of stage.others()) node.close();
-  stage.until("their end", () => stage.others().every(({ running }) => running === undefined));
+  stage.until("their exit", () => stage.others().every(({ running }) => running === undefined));
 }
 
 function start(stage: Stage, nodes: readonly SimNode[]): void {
@@ -57,7 +57,7 @@ const partial: Directed = {
       // With two nodes, one becomes primary before the complete replica is back.
       start(stage, stage.others().slice(0, 2));
       stage.cluster.bootAll();
-      stage.eventually("a whole cluster", () => stage.isWhole());
+      stage.eventually("a healthy cluster", () => stage.isWhole());
       const isPartial = ({ running }: SimNode) =>
         running?.driver.shard(0 as never)?.replica.isPartial;
       stage.demand(!stage.others().some(isPartial), "I21", "an in-sync replica lacks items");

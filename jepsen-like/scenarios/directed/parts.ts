@@ -78,7 +78,7 @@ export function successor(stage: Stage, shard: number, from: SimNode): SimNode {
 /** Hands the shard over to a node and waits until it serves. */
 export function handTo(stage: Stage, shard: number, node: SimNode): void {
   stage.handOver(shard, node);
-  stage.eventually("a hand-over", () => stage.serves(node, shard));
+  stage.eventually("a handover", () => stage.serves(node, shard));
 }
 
 /** Restarts the node, which then needs a full sync. */
@@ -86,7 +86,7 @@ export function restart(stage: Stage, shard: number, node: SimNode): void {
   stage.kill(node);
   stage.runFor(50);
   node.boot();
-  stage.eventually("a caught-up copy", () => isInSync(stage, shard, node));
+  stage.eventually("a caught-up replica", () => isInSync(stage, shard, node));
 }
 
 /**
@@ -139,7 +139,7 @@ export function send(stage: Stage, to: SimNode, request: Question, timeoutMs = 2
 /** Sends an unrecorded request to one shard, and waits for its result. */
 export function call(stage: Stage, to: SimNode, request: DataRequest, epoch = 0): Attempt {
   const asking = send(stage, to, { kind: "data", request, epoch });
-  stage.until("an answer", () => asking.answer !== undefined);
+  stage.until("a response", () => asking.answer !== undefined);
   return asking.answer ?? { kind: "lost" };
 }
 

@@ -45,7 +45,7 @@ const rows: readonly Row[] = [
     fail(stage, write) {
       write();
       for (const node of stage.others()) node.close();
-      stage.until("their end", () => stage.others().every(({ running }) => running === undefined));
+      stage.until("their exit", () => stage.others().every(({ running }) => running === undefined));
       for (const node of stage.others()) node.cutPower("lost");
       stage.cluster.bootAll();
       return undefined;

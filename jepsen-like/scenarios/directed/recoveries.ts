@@ -38,7 +38,7 @@ function create(
       result = changed;
     });
   });
-  stage.eventually("an answer to a request of an operator", () => result !== undefined);
+  stage.eventually("a response to a request of an operator", () => result !== undefined);
   return result;
 }
 

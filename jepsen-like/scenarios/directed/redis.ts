@@ -29,7 +29,7 @@ const throughChanges: Directed = {
     load.start(3, 150);
     const work = (): void => {
       stage.runFor(1500);
-      stage.eventually("a whole cluster", () => stage.isWhole());
+      stage.eventually("a healthy cluster", () => stage.isWhole());
     };
     work();
     const { shard, primary } = castOfShard(stage, busyShard(stage));

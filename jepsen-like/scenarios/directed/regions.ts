@@ -74,7 +74,7 @@ const followers: Directed = {
     stage.cut(home, abroad);
     const begun = stage.now;
     stage.ask({ key, action: { f: "delete" }, at: [stage.primary(0)] });
-    stage.demand(stage.now - begun < 100, "I22", "a delete waits for a region without a copy");
+    stage.demand(stage.now - begun < 100, "I22", "a delete waits for a region without a replica");
   },
 };
 
@@ -101,7 +101,7 @@ const survives: Directed = {
 
 const refused: Directed = {
   name: "regions-one-left",
-  rule: "§13 with survive=region no in-sync write is applied while one region has all copies",
+  rule: "§13 with survive=region no in-sync write is applied while one region has all replicas",
   knobs: threeRegions({ survive: "region" }),
   script(stage) {
     const { home, abroad } = sides(stage);
@@ -152,7 +152,7 @@ const goesOn: Directed = {
 
 const late: Directed = {
   name: "regions-one-left-meanwhile",
-  rule: "§13 with survive=region no in-sync write is acknowledged once one region has all copies",
+  rule: "§13 with survive=region no in-sync write is acknowledged once one region has all replicas",
   knobs: threeRegions({ survive: "region" }),
   script(stage) {
     const { shard, primary, backups } = castOf(stage);
@@ -200,7 +200,7 @@ const cutOff: Directed = {
     stage.cut(here, stage.others(...here));
     const cutAt = stage.now;
     const first = send(stage, node, { kind: "data", request: write(), epoch: 0 });
-    stage.until("an answer", () => first.answer !== undefined);
+    stage.until("a response", () => first.answer !== undefined);
     const knownAfterMs = stage.now - cutAt;
     stage.demand(knownAfterMs < 1000, "I22", `a write waited ${knownAfterMs} ms for a lost region`);
     // It was in flight when the link was cut.
@@ -218,7 +218,7 @@ const cutOff: Directed = {
           ? { kind: "data", request: write(), epoch: 0 }
           : { ...byTag, wholeNamespace: false };
       const asking = send(stage, node, one);
-      stage.until("an answer", () => asking.answer !== undefined);
+      stage.until("a response", () => asking.answer !== undefined);
       const refusal = answerText(asking.answer);
       const tookMs = stage.now - begun;
       stage.demand(refusal === "NO_PRIMARY", "I22", `a write of a lost region ended ${refusal}`);
@@ -244,7 +244,7 @@ const namedReplicas: Directed = {
     stage.runFor(8000);
     const what = { kind: "invalidate", namespace: "strict", tags: [] } as const;
     const asking = send(stage, home, { ...what, wholeNamespace: true, wait: "ALL" });
-    stage.until("an answer", () => asking.answer !== undefined);
+    stage.until("a response", () => asking.answer !== undefined);
     const { answer } = asking;
     const isComplete = answer?.kind === "receipt" && answer.complete;
     const any = { ...getRequest(key), readMode: "any" } as DataRequest;
@@ -254,7 +254,7 @@ const namedReplicas: Directed = {
       "wait=all completed while a partitioned region still has the items";
     stage.demand(!isComplete, "I23", text);
     const own = send(stage, home, { ...what, wholeNamespace: true, wait: "REGION", region: "us" });
-    stage.until("an answer", () => own.answer !== undefined);
+    stage.until("a response", () => own.answer !== undefined);
     stage.demand(own.answer?.kind !== "receipt" || !own.answer.complete, "I23", text);
   },
 };
@@ -278,7 +278,7 @@ const namedWithoutHome: Directed = {
     const isComplete = (namespace: string): boolean => {
       const what = { kind: "invalidate", namespace, tags: [], wholeNamespace: true } as const;
       const asking = send(stage, leader, { ...what, wait: "ALL" });
-      stage.until("an answer", () => asking.answer !== undefined);
+      stage.until("a response", () => asking.answer !== undefined);
       return asking.answer?.kind === "receipt" && asking.answer.complete;
     };
     stage.demand(!isComplete("lax"), "I23", "it completed while a replica may serve stale values");
@@ -337,7 +337,7 @@ const nearAtEveryListener: Directed = {
             answer = "reply" in rest ? foundBy(rest.reply) : `${ok}`;
           });
         });
-        stage.until("an answer", () => answer !== undefined);
+        stage.until("a response", () => answer !== undefined);
         return { tookMs: stage.now - begun, answer: answer ?? "" };
       };
       const what = { namespace: "strict", key: utf8(key) };
@@ -597,7 +597,7 @@ const stale: Directed = {
 
 const returned: Directed = {
   name: "regions-home-returns",
-  rule: "§13 copies of a lost region report the invalidations that only they have",
+  rule: "§13 replicas of a lost region report the invalidations that only they have",
   knobs: lossy,
   script(stage) {
     const key = stage.keyIn(0);
@@ -610,7 +610,7 @@ const returned: Directed = {
       const replica = node.running?.driver.shard(0 as never)?.replica;
       return replica?.position().staged === false && replica.last() === last();
     };
-    stage.eventually("the return of a copy", () => home.some(isBack), 30_000);
+    stage.eventually("the return of a replica", () => home.some(isBack), 30_000);
     const old = takeStale(stage, 0, key);
     stage.demand(old === "MISS", "I23", `a deleted value is ${old} after home returned`);
   },

@@ -205,7 +205,7 @@ function writeUnreplicated(stage: Stage, primary: SimNode, key: string, value: s
 
 const ownWrites: Directed = {
   name: "session-read-own-write",
-  rule: "§9 a copy behind a session's token does not serve the read",
+  rule: "§9 a replica behind a session's token does not serve the read",
   script(stage) {
     const { shard, primary, backups } = castOf(stage);
     const [replica] = backups;

@@ -27,7 +27,7 @@ function dieOnceInSync(stage: Stage, shard: number, primary: SimNode, backup: Si
 
 const unresolved: Directed = {
   name: "replication-addition-unresolved",
-  rule: "§5 while an addition is unresolved, an ack needs the copy to be added",
+  rule: "§5 while an addition is unresolved, an ack needs the replica to be added",
   knobs: twoReplicas,
   script(stage) {
     const { shard, primary, leader, backups } = castOf(stage);

@@ -74,7 +74,7 @@ const timeAhead: Directed = {
 
 const tables: Directed = {
   name: "replication-tables-caught-up",
-  rule: "§6.5 a copy that caught up in full knows what was invalidated before it joined",
+  rule: "§6.5 a replica that caught up in full knows what was invalidated before it joined",
   knobs: withoutSkips,
   script(stage) {
     awaitVersion4(stage);

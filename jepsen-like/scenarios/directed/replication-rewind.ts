@@ -99,7 +99,7 @@ const interrupted: Directed = {
 
 const acks: Directed = {
   name: "replication-rewind-acks",
-  rule: "§6.5 a copy that rewinds acks nothing of the new epoch",
+  rule: "§6.5 a replica that rewinds acks nothing of the new epoch",
   knobs: quietLeader,
   script(stage) {
     const { shard, key, longer, shorter } = diverged(stage);

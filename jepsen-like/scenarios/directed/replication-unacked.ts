@@ -36,7 +36,7 @@ function loseSuffix(stage: Stage, { shard, primary }: Cast, act: () => void): vo
 
 const write: Directed = {
   name: "replication-unacked-write",
-  rule: "§5 an in-sync write, a read of it and its retry wait for every in-sync copy",
+  rule: "§5 an in-sync write, a read of it and its retry wait for every in-sync replica",
   script(stage) {
     const { shard, primary, backups } = castOf(stage);
     const key = stage.keyIn(shard);
@@ -56,7 +56,7 @@ const write: Directed = {
 
 const remove: Directed = {
   name: "replication-unacked-delete",
-  rule: "§5 a delete, and the resulting miss, wait for every in-sync copy",
+  rule: "§5 a delete, and the resulting miss, wait for every in-sync replica",
   script(stage) {
     const cast = castOf(stage);
     const { shard, primary } = cast;
@@ -90,7 +90,7 @@ const add: Directed = {
 
 const invalidation: Directed = {
   name: "replication-unacked-invalidation",
-  rule: "§5 an invalidation waits for every in-sync copy",
+  rule: "§5 an invalidation waits for every in-sync replica",
   script(stage) {
     const cast = castOf(stage);
     const { shard, primary } = cast;
@@ -118,7 +118,7 @@ const minInSync: Directed = {
     const key = stage.keyIn(shard);
     const request = setRequest(key, "x", { namespace: minInSyncNamespace });
     const first = call(stage, primary, request);
-    stage.assume(answerText(first) === "STORED", `a write with all copies: ${answerText(first)}`);
+    stage.assume(answerText(first) === "STORED", `a write with all replicas: ${answerText(first)}`);
     stage.drop({ from: primary, to: backups[0], replication: aboutShard(shard) });
     const second = call(stage, primary, request);
     stage.demand(
@@ -134,7 +134,7 @@ const minInSync: Directed = {
 
 const inherited: Directed = {
   name: "replication-inherited-unacked",
-  rule: "§5 a new primary reveals nothing inherited before every in-sync copy acked its EPOCH",
+  rule: "§5 a new primary reveals nothing inherited before every in-sync replica acked its EPOCH",
   knobs: { nodes: 4, voters: 1, shards: 8 },
   script(stage) {
     const { shard, primary, backups } = castWithoutLeader(stage);

@@ -44,14 +44,14 @@ const oneNode: Directed = {
     if (node === undefined) return;
     const before = fullSyncs(stage);
     node.terminate();
-    stage.until("its end", () => node.running === undefined);
+    stage.until("its exit", () => node.running === undefined);
     for (const { id } of stage.cluster.control.newest.shards) stage.set(stage.keyIn(id));
     node.boot();
-    stage.eventually("its copies in sync", () => {
+    stage.eventually("its replicas in sync", () => {
       const { shards } = stage.cluster.control.newest;
       return shards.every(({ inSync }) => inSync.length > others.length);
     });
-    stage.demand(fullSyncs(stage) === before, "I22", "a copy was sent in full");
+    stage.demand(fullSyncs(stage) === before, "I22", "a replica was sent in full");
   },
 };
 
@@ -175,7 +175,7 @@ const lostTail: Directed = {
 /** A replica is checkpointed slowly, while a new primary starts that would rely on it. */
 const slowSeal: Directed = {
   name: "restart-sealed-for-good",
-  rule: "§12 a sealed copy applies and acknowledges nothing any more",
+  rule: "§12 a sealed replica applies and acknowledges nothing any more",
   script(stage) {
     const { id } = stage.shardOffLeader();
     const primary = stage.primary(id);
@@ -187,7 +187,7 @@ const slowSeal: Directed = {
     moveTo(stage, id, rest[0] ?? primary);
     const key = stage.keyIn(id);
     stage.ask({ key, action: { f: "set", value: stage.value() } });
-    stage.until("its end", () => sealing.running === undefined);
+    stage.until("its exit", () => sealing.running === undefined);
     sealing.boot();
     stage.eventually("the shard", () => isServed(stage, id));
     for (const node of stage.others(sealing)) stage.kill(node);
@@ -206,7 +206,7 @@ const lateRegistration: Directed = {
     if (node === undefined) return;
     for (const { id } of stage.cluster.control.newest.shards) stage.set(stage.keyIn(id));
     node.terminate();
-    stage.until("its end", () => node.running === undefined);
+    stage.until("its exit", () => node.running === undefined);
     const late = stage.hold({ from: node, kind: "call" });
     node.boot();
     stage.until("a registration", () => late.held.length > 0);
@@ -230,7 +230,7 @@ const lateRegistration: Directed = {
     stage.mend([node], stage.others(node));
     stage.runFor(500);
     again.release();
-    stage.eventually("all copies in sync", () => stage.isWhole());
+    stage.eventually("all replicas in sync", () => stage.isWhole());
     node.disk.partMsMax = 3;
   },
 };
@@ -246,7 +246,7 @@ const waitingSuccessor: Directed = {
     const successor = untilReplaced(stage, shard, primary);
     successor.disk.partMsMax = 0;
     successor.close();
-    stage.until("its end", () => successor.running === undefined);
+    stage.until("its exit", () => successor.running === undefined);
     successor.boot();
     untilReplaced(stage, shard, successor);
     stage.runFor(1500);
@@ -265,10 +265,10 @@ const stoppedWhileSealing: Directed = {
     // The second request finds nothing left to write, and stops the process at once.
     node.close();
     node.close();
-    stage.until("its end", () => node.running === undefined);
+    stage.until("its exit", () => node.running === undefined);
     node.boot();
     stage.runFor(2 * stage.fullLeaseMs);
-    stage.eventually("all copies in sync", () => stage.isWhole());
+    stage.eventually("all replicas in sync", () => stage.isWhole());
   },
 };
 

@@ -78,7 +78,7 @@ const plainSetDeposed: Directed = {
     send(stage, primary, { kind: "data", request: setRequest(key, "first"), epoch: 0 });
     const next = successor(stage, shard, primary);
     const stored = valueAt(stage, next, key);
-    stage.assume(stored === "first", `a copy has the first value, not ${stored}`);
+    stage.assume(stored === "first", `a replica has the first value, not ${stored}`);
     call(stage, next, setRequest(key, "second"));
     for (const rule of rules) rule.discard();
     stage.runFor(600);
@@ -120,7 +120,7 @@ const forwardPair: Directed = {
     call(stage, leader, second);
     stage.handOver(shard, backups[0]);
     successor(stage, shard, primary);
-    stage.until("an answer", () => open.answer !== undefined);
+    stage.until("a response", () => open.answer !== undefined);
     stage.demand(
       answerText(open.answer) === "STORED",
       "I16",
@@ -265,7 +265,7 @@ const forwardUnanswered: Directed = {
       answers.discard();
       const value = valueAt(stage, primary, key);
       const isWrong = value === "x" && isRefused(answer);
-      stage.demand(!isWrong, "I16", `a set that took effect was told ${answerText(answer)}`);
+      stage.demand(!isWrong, "I16", `a set that took effect got ${answerText(answer)}`);
     }
   },
 };
@@ -282,7 +282,7 @@ const writeUnacknowledged: Directed = {
     stage.runFor(50);
     const value = valueAt(stage, primary, key);
     const isWrong = value === "x" && isRefused(answer);
-    stage.demand(!isWrong, "I16", `a set that took effect was told ${answerText(answer)}`);
+    stage.demand(!isWrong, "I16", `a set that took effect got ${answerText(answer)}`);
   },
 };
 

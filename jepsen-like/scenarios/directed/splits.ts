@@ -171,7 +171,7 @@ const cancelled: Directed = {
 
 const notForked: Directed = {
   name: "split-promotes-who-has-not-forked",
-  rule: "§7 a copy that has not forked when its primary dies forks before it serves either half",
+  rule: "§7 a replica that has not forked when its primary dies forks before it serves either half",
   knobs,
   script(stage) {
     const cast = begin(stage);
@@ -256,7 +256,7 @@ const carriesAll: Directed = {
 
 const behind: Directed = {
   name: "split-behind",
-  rule: "§7 a copy that lacks the SPLIT record needs a full sync of both halves",
+  rule: "§7 a replica that lacks the SPLIT record needs a full sync of both halves",
   knobs,
   script(stage) {
     const cast = begin(stage);
@@ -315,7 +315,7 @@ const moved: Directed = {
     stage.until("a request to release", () => stage.shard(shard).pendingOp !== undefined);
     const holders = [primary, ...cast.backups];
     const target = stage.others(...holders)[0];
-    stage.assume(target !== undefined, "a node has no copy");
+    stage.assume(target !== undefined, "a node has no replica");
     if (target === undefined) return;
     stage.move(shard, target);
     stage.runFor(200);
@@ -372,7 +372,7 @@ const writes: Directed = {
       asked.push(stage.begin({ key, action: { f: "get" } }));
       stage.runFor(1);
     }
-    stage.eventually("all answers", () => asked.every((one) => one.done));
+    stage.eventually("all responses", () => asked.every((one) => one.done));
     for (const { operation } of asked) {
       const { ending, error } = operation;
       stage.demand(ending === "ok", "I22", `${operation.action.f} ended ${ending} ${error}`);

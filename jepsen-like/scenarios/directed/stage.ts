@@ -99,7 +99,7 @@ export class Stage {
     this.cluster.bootAll();
     this.until("a leader", () => this.cluster.leader()?.running?.driver.leader !== undefined);
     for (const rule of rules) rule.discard();
-    this.eventually("a whole cluster", () => missingForLiveness(this.cluster) === undefined);
+    this.eventually("a healthy cluster", () => missingForLiveness(this.cluster) === undefined);
     for (const namespace of workloadNamespaces) {
       const { name } = namespace;
       // Unevictable items delay cold starts, which would hide the other rules that do.
@@ -113,7 +113,7 @@ export class Stage {
     // A new leader starts no failovers for this long.
     this.runFor(this.fullLeaseMs * 1.02);
     const isWhole = () => missingForLiveness(this.cluster) === undefined;
-    this.eventually("a whole cluster", isWhole, regions === undefined ? limitMs : regionsHealMsMax);
+    this.eventually("good health", isWhole, regions === undefined ? limitMs : regionsHealMsMax);
     this.note("the script begins");
   }
 
@@ -278,7 +278,7 @@ export class Stage {
         ok = changed.ok;
       });
     });
-    this.eventually(`an answer to ${what}`, () => ok !== undefined);
+    this.eventually(`a response to ${what}`, () => ok !== undefined);
     return ok === true;
   }
 
@@ -424,7 +424,7 @@ export class Stage {
     this.note("heal");
     this.#heal();
     const limitMs = cluster.knobs.regions === undefined ? healMsMax : regionsHealMsMax;
-    this.eventually("a whole cluster", () => this.isWhole(), limitMs);
+    this.eventually("a healthy cluster", () => this.isWhole(), limitMs);
     for (const { id } of cluster.control.newest.shards) this.set(this.keyIn(id, "fresh"));
     this.eventually("a quiet cluster", () => this.isWhole(), limitMs);
     cluster.checkAtEnd();

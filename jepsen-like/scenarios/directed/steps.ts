@@ -173,7 +173,7 @@ function readUnacked(stage: Stage, requestOf: (a: string, b: string) => DataRequ
   stage.demand(
     isHeld,
     "I11",
-    `${answerText(asking.answer)} reveals a write that no other copy has`,
+    `${answerText(asking.answer)} reveals a write that no other replica has`,
   );
 }
 
@@ -220,7 +220,7 @@ const waits: Directed = {
     stage.demand(
       served[0] === `${key} one`,
       "I16",
-      `after a hand-over the first was told ${served[0]}`,
+      `after a handover the first got ${served[0]}`,
     );
     stage.demand(second.answer === undefined, "I16", `one item, and the second got ${served[1]}`);
     run(stage, next, `RPUSH ${key} two`);
@@ -228,7 +228,7 @@ const waits: Directed = {
     stage.demand(
       resultOf(second) === `${key} two`,
       "I16",
-      `the second was told ${resultOf(second)}`,
+      `the second got ${resultOf(second)}`,
     );
     const left = run(stage, next, `LPOP ${key}`);
     stage.demand(left === "-", "I16", `both were taken, and ${left} is there`);

@@ -121,7 +121,7 @@ const takenBack: Directed = {
     });
     invalidateOthers(stage, shard, next);
     comeBack(stage, cast, next);
-    stage.eventually("a whole cluster", () => stage.isWhole());
+    stage.eventually("a healthy cluster", () => stage.isWhole());
     handTo(stage, shard, primary);
     endLoad(stage, primary, key, beforeBlue, "blue");
     endLoad(stage, primary, key, beforeRed);

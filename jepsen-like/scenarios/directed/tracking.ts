@@ -80,7 +80,7 @@ const resharding: Directed = {
       stage.set(key, { at: [primary] });
       polls.release();
       stage.runFor(verdictMs);
-      stage.eventually("a whole cluster", () => stage.isWhole() && tracker.has(key));
+      stage.eventually("a healthy cluster", () => stage.isWhole() && tracker.has(key));
     }
     tracker.stop();
   },

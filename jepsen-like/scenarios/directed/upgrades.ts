@@ -127,7 +127,7 @@ const withdrawn: Directed = {
     }
     held.stop();
     for (const node of others) node.boot();
-    stage.eventually("a whole cluster of version 1", () => stage.isWhole());
+    stage.eventually("a healthy cluster of version 1", () => stage.isWhole());
     stage.demand(version(stage) === 1, "I4", "the version rose without a majority");
   },
 };

@@ -175,7 +175,7 @@ function why(executed: Executed | undefined): string {
 
 const lostWrite: Directed = {
   name: "behind-lost-write",
-  rule: "PROTOCOL §14 a batch is sent once all in-sync copies have its record",
+  rule: "PROTOCOL §14 a batch is sent once all in-sync replicas have its record",
   script(stage) {
     const shop = new Shop(stage);
     const cast = castOf(stage);
@@ -239,7 +239,7 @@ const newLife: Directed = {
     const nodes = stage.others();
     for (const node of nodes) stage.kill(node);
     for (const node of nodes) node.boot();
-    stage.eventually("a whole cluster", () => stage.isWhole());
+    stage.eventually("a healthy cluster", () => stage.isWhole());
     shop.table.lateMs = 1;
     stage.assume(shop.read(key) === "old", "a reader loads the row from before");
     stage.until("the end of the transaction", () => shop.table.running === 0);
@@ -290,11 +290,11 @@ const restarted: Directed = {
     const { length } = stage.cluster.control.newest.shards;
     stage.split(shard);
     stage.eventually("a split", () => stage.cluster.control.newest.shards.length > length);
-    stage.eventually("a whole cluster", () => stage.isWhole());
+    stage.eventually("a healthy cluster", () => stage.isWhole());
     stopAll(stage);
     stage.runFor(1000);
     stage.cluster.bootAll();
-    stage.eventually("a whole cluster", () => stage.isWhole());
+    stage.eventually("a healthy cluster", () => stage.isWhole());
     for (const key of keys) {
       stage.demand(shop.read(key) === "new", "I26", `the cache has lost the change of ${key}`);
     }
@@ -333,14 +333,14 @@ const oldFiles: Directed = {
     stopAll(stage);
     const putBack = stage.others().map(({ disk }) => disk.copyCheckpoint());
     stage.cluster.bootAll();
-    stage.eventually("a whole cluster", () => stage.isWhole());
+    stage.eventually("a healthy cluster", () => stage.isWhole());
     shop.isOpen = true;
     shop.write(key, "new");
     shop.catchUp();
     for (const node of stage.others()) stage.kill(node);
     for (const put of putBack) put();
     stage.cluster.bootAll();
-    stage.eventually("a whole cluster", () => stage.isWhole());
+    stage.eventually("a healthy cluster", () => stage.isWhole());
     shop.judge(key, (row) => row === "new");
   },
 };
@@ -382,7 +382,7 @@ const storm: Directed = {
         stage.runFor(random.float() * 1500);
         node.boot();
         // If all replicas were killed, the loss would be recorded, and nothing promised.
-        stage.eventually("a whole cluster", () => stage.isWhole());
+        stage.eventually("a healthy cluster", () => stage.isWhole());
       } else stage.runFor(random.float() * 200);
     }
     shop.table.lateMs = 1;

@@ -52,7 +52,7 @@ function watchHandler(node: RunningNode): (call: unknown) => void {
   return handler;
 }
 
-/** Messages in flight at which the server is told that the buffer is full. */
+/** The number of messages in flight at which the server sees backpressure. */
 const bufferedMax = 3;
 const reconnectMsMax = 300;
 /** How often a stream checks whether its node was cut off: then the connection breaks. */
@@ -77,7 +77,7 @@ export class SimWatcher {
     this.#connect();
   }
 
-  /** Opens no further stream after the present one. */
+  /** Opens no further stream after the current one. */
   stop(): void {
     this.#stopped = true;
   }
@@ -94,7 +94,7 @@ export class SimWatcher {
     });
   }
 
-  /** A process that is paused answers later, or dies first: then another one is asked. */
+  /** Opens a stream once the process runs. If it dies while paused, tries another node. */
   #ask(id: NodeId, node: RunningNode): void {
     const { scheduler } = this.#options;
     const { process } = node;
@@ -170,7 +170,7 @@ class ServerCall extends EventEmitter {
     this.#deliver = deliver;
   }
 
-  /** False when the buffer is full; `drain` follows. Also records the node's present map. */
+  /** False when the buffer is full; `drain` follows. Also records the node's current map. */
   write(bytes: Uint8Array): boolean {
     const { scheduler, random } = this.#options;
     const sent = mapText(shardMapOf(this.#node.driver.state));

@@ -21,7 +21,7 @@ export class Trace {
     return (this.#hash >>> 0).toString(16).padStart(8, "0");
   }
 
-  /** Mixes a number in (its low 32 bits and its fraction of a thousandth). */
+  /** Mixes in a number: the low 32 bits of its integer part, and six decimal places. */
   mix(value: number): void {
     const whole = Math.floor(value);
     const part = Math.floor((value - whole) * 1_000_000);

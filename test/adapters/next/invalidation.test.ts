@@ -132,7 +132,7 @@ describe.each(handlers)("the handler of %s", (name, create) => {
     }
   });
 
-  it("serves a stale entry until the `expire` of the call that concerns it", async () => {
+  it("serves a stale entry until the `expire` of the matching revalidation", async () => {
     const { cache, one, two } = start();
     await two.revalidate(["before"], { expire: 1 });
     await (await one.visit("key")).store("old", ["before", "long", "short"]);
@@ -216,7 +216,7 @@ describe.each(handlers)("the handler of %s", (name, create) => {
     expect([await stateOf(two, "hard"), await stateOf(two, "soft")]).toEqual(["miss", "stale"]);
   });
 
-  it("leaves the records that instances of earlier releases read", async () => {
+  it("writes the records that instances of earlier releases read", async () => {
     const { cache, one } = start();
     await one.revalidate([overlong]);
     await one.revalidate(["posts"], { expire: 60 });

@@ -55,7 +55,7 @@ export class QueryScene implements AsyncDisposable {
     await eventually(async () => expect(await this.board()).toBeDefined());
   }
 
-  /** The board, if the heartbeat refers to it. */
+  /** The worker's published table metadata, if the current heartbeat refers to it. */
   async board(): Promise<QueryBoard | undefined> {
     const board = await this.#published<QueryBoard>(boardKey);
     return (await this.#published<Heartbeat>(heartbeatKey))?.board === board?.id

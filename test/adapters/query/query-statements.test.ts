@@ -1,4 +1,4 @@
-// What the query cache concludes about statements without a database.
+// Statement analysis in the query cache, tested without a database.
 import { expect, it, onTestFinished, vi } from "vitest";
 import { holdfastCache } from "../../../src/adapters/drizzle.js";
 import {
@@ -46,7 +46,7 @@ it.each([
   ["SELECT set_config('jit', 'off', false), set_config($1, $2, false)", true],
   ["SELECT set_config('jit' || '.tenant', '1', false)", true],
   ["RESET ALL", true],
-])("knows whether results may differ after: %s", (text, mayDiffer) => {
+])("detects whether results may differ after: %s", (text, mayDiffer) => {
   expect(classify(text).mayChangeSettings).toBe(mayDiffer);
 });
 

@@ -229,7 +229,7 @@ describe.skipIf(isMissing)("the query cache", () => {
     expect(warn).toHaveBeenCalledWith(expect.stringContaining("read-replicas"), "HoldfastWarning");
   });
 
-  it("has invalidated a write when it returns, however it was made", async () => {
+  it("invalidates before a write returns, for every kind of write", async () => {
     const [reader, kysely, byDrizzle] = [open(), open(), openPostgresJs()];
     const prisma = newPrisma(scene.postgres.url).$extends(
       forPrisma.holdfastCache(scene.cache, scene.options),
@@ -265,7 +265,7 @@ describe.skipIf(isMissing)("the query cache", () => {
     }
   });
 
-  it("has invalidated a write that a new worker confirms", async () => {
+  it("invalidates before a write returns, across a worker restart", async () => {
     const db = open();
     const read = () => run(db, 'SELECT title FROM "Post" WHERE author_id = 3');
     await untilHit(read);

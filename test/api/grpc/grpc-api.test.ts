@@ -237,7 +237,7 @@ describe("refusals", () => {
       /session_token requires read_mode SESSION/,
     ],
     [
-      "what is no session token",
+      "a malformed session token",
       "Get",
       { ...key("k"), read_mode: "SESSION", session_token: Buffer.from("t") },
       "INVALID_ARGUMENT",

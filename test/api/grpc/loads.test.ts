@@ -63,7 +63,7 @@ it("accepts loads and fills in batches", async () => {
   });
 });
 
-/** A Session and what it received, by tag. */
+/** Opens a Session stream and collects its results by tag. */
 function session(): { call: ClientDuplexStream<Message, Message>; results: Map<unknown, Message> } {
   const call = node.duplex("CacheService.Session");
   const byTag = new Map<unknown, Message>();

@@ -226,7 +226,7 @@ describe("cross-site requests", () => {
       ["GET /set/stolen/1 HTTP/1.1", "host: evil.example", "authorization: Bearer x"],
     ],
     [
-      "a page nearby",
+      "a same-site page",
       ["GET /set/stolen/1 HTTP/1.1", here, "authorization: Bearer x", "sec-fetch-site: same-site"],
     ],
   ])("are refused: %s", async (_name, lines) => {

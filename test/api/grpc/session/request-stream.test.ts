@@ -95,7 +95,7 @@ describe("a request stream", () => {
     await stream.end();
   });
 
-  it("answers every operation of a frame under its tag", async () => {
+  it("responds to every operation of a frame under its tag", async () => {
     const stream = new Stream();
     const epoch = await epochOf("a");
     stream.send(
@@ -166,7 +166,7 @@ describe("a request stream", () => {
     await stream.end();
   });
 
-  it("reads no further while large writes are unanswered", async () => {
+  it("stops reading while large writes are in flight", async () => {
     const stream = new Stream();
     const epoch = await epochOf("big");
     const set = { ...item("big"), value: Buffer.alloc(7_000_000), epoch: epoch + 1_000_000 };
@@ -230,7 +230,7 @@ describe("a request stream", () => {
     expect(stream.results).toHaveLength(max + 1);
   });
 
-  it("answers reads whose values are more than one frame may hold", async () => {
+  it("splits read results that exceed the frame size", async () => {
     const stream = new Stream();
     const value = Buffer.alloc(1_000_000, 7);
     await node.call("CacheService.Set", { ...item("large"), value });

@@ -28,7 +28,7 @@ it.each([
     ["GET", "plain"],
     ["SET", "plain", 2],
   ],
-])("fails a batch up to its last write if the lease ends: %j", async (read, write) => {
+])("fails a batch up to its last write if the lease expires: %j", async (read, write) => {
   using client = open();
   await client.call("HSET", "lapsed", "n", 0);
   // On a busy machine, the end of a time slice would split the pipeline.
