@@ -22,7 +22,7 @@ describe("crc32c", () => {
     );
   });
 
-  it("notices every single flipped bit", () => {
+  it("detects every single-bit flip", () => {
     fc.assert(
       fc.property(fc.uint8Array({ minLength: 1 }), fc.nat(), (bytes, at) => {
         const flipped = new Uint8Array(bytes);

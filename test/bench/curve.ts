@@ -49,7 +49,7 @@ function optionsOf(args: readonly string[]) {
   return { ...values, files: positionals, policies, percents, shards, rates };
 }
 
-/** Microseconds of CPU time for a request, the least of three turns each. */
+/** CPU microseconds per request, with and without the curve: the best of three runs. */
 function costOf(trace: Trace, setting: Setting) {
   const timed = (curves: boolean): number => {
     const before = process.cpuUsage();

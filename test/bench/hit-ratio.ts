@@ -45,7 +45,7 @@ type Row = {
 type Options = {
   readonly files: readonly string[];
   readonly families: readonly string[];
-  /** Seeds. */
+  /** Seeds of randomly generated traces. */
   readonly mixes: readonly number[];
   readonly percents: readonly number[];
   readonly items: readonly number[];

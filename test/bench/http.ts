@@ -11,9 +11,9 @@ import { holdfastVersion, processorUsOfThreads } from "../support/machine.js";
 import { median, rounded } from "../support/samples.js";
 
 const connections = 50;
-/** A node that shares its cores with this load must not lose its lease by it. */
+/** A node that shares its cores with this load must not lose its lease. */
 const leaseMs = 10_000;
-/** Where a local cluster has the HTTP port of its first node, after the base port. */
+/** The offset of the first node's HTTP port from the base port. */
 const httpOffset = 100;
 const emptyOffset = 190;
 const value = "v".repeat(100);

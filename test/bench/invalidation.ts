@@ -1,6 +1,6 @@
 // `npm run bench:invalidation`: what an invalidation by tag costs over 64 shards with up to a
 // million tagged items, and when every near cache has received it. Nothing is scanned, so the time
-// should not depend on the item count. `--only small` loads the first tenth only.
+// should not depend on the item count.
 
 // Imported first, so that the client runs with a node's engine flags.
 import "../../src/server/engine-flags.js";
@@ -44,7 +44,7 @@ const targets = { nearP99Ms: 10, tenfold: 1.5 };
 /** The result of invalidations with this many items. */
 type Part = {
   readonly items: number;
-  /** Until the receipt, with every in-sync replica. */
+  /** Until the receipt, which confirms all in-sync replicas. */
   readonly receipt: Summary;
   /** Until the last near cache has applied it for all shards. */
   readonly near: Summary;
@@ -125,7 +125,7 @@ async function measure(
   return { items: options.items, receipt: summarize(receipts), near: summarize(received) };
 }
 
-/** Near caches of as many clients, each with its own connections. */
+/** One near cache per simulated client, each with its own connections. */
 class NearCacheGroup implements AsyncDisposable {
   readonly #pools: ChannelPool[] = [];
   readonly #caches: NearCache[] = [];
@@ -134,7 +134,7 @@ class NearCacheGroup implements AsyncDisposable {
   #missing = 0;
   #done: (at: number) => void = () => undefined;
 
-  /** Connects them and waits until each follows every shard. */
+  /** Connects them and waits until each is subscribed to every shard. */
   static async gather({ client }: BenchCluster): Promise<NearCacheGroup> {
     const audience = new NearCacheGroup();
     const router = new Router([], new NodeHealth(), { region: "", zone: "" });

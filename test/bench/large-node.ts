@@ -1,5 +1,5 @@
-// `npm run bench:large`: one node with 50 million small items, started as `cachectl size` says. It
-// is filled, evicts, restarts, and fills a new replica. Needs 11 GB; `--quick` uses 3 million
+// `npm run bench:large`: one node with 50 million small items, sized as `cachectl size` recommends.
+// It is filled, evicts, restarts, and fills a new replica. Needs 11 GB; `--quick` uses 3 million
 // items.
 
 import { once } from "node:events";

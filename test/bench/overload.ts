@@ -15,9 +15,9 @@ import { holdfastVersion } from "../support/machine.js";
 
 const topology = { nodes: 3, shards: 3, leaseMs: 1000 };
 const timeoutMs = 1000;
-/** After the overload: the load as a part of the capacity, and how long it is watched. */
+/** The recovery phase: its load as a fraction of capacity, and its duration. */
 const normal = { load: 0.5, seconds: 7, successRate: 0.99, stepMs: 250 };
-/** An overload is repeated if the capacity changed by more than this part meanwhile. */
+/** An overload is repeated if the capacity changed by more than this fraction meanwhile. */
 const driftMax = 0.2;
 const roundsMax = 3;
 
@@ -38,7 +38,8 @@ async function capacityOf(send: Send, inFlight: number, seconds: number): Promis
 }
 
 /**
- * Sends at a fixed rate, however long replies take. A request's time runs from when it was due.
+ * Sends at a fixed rate, however long replies take. A request's latency is measured from when it
+ * was due.
  * @param ended gets both times in milliseconds from the start
  */
 async function offer(
@@ -91,7 +92,7 @@ async function overload(
 
 /**
  * Lets a process run for 5 ms in every 40, as a CPU quota does. A node with a whole core serves
- * more than this process could ask for. Where Linux reports it, time spent waiting for a core does
+ * more than this process could request. Where Linux reports it, time spent waiting for a core does
  * not count: otherwise the other processes take up to two thirds of the quota.
  */
 function limitCpu(pid: number): Worker {

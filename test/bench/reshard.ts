@@ -1,5 +1,5 @@
 // `npm run bench:reshard`: the same items move from one node to another and back, in Holdfast and
-// in a Redis Cluster, in turns, while an application reads and writes. Measures the duration and
+// in a Redis Cluster, alternately, while an application reads and writes. Measures the duration and
 // the impact on the application.
 
 import { setTimeout as delay } from "node:timers/promises";
@@ -25,7 +25,7 @@ type Subject = {
   readonly isMoved: (slot: number) => boolean;
   readonly get: (key: string) => Promise<unknown>;
   readonly set: (key: string, value: Buffer) => Promise<unknown>;
-  /** Moves the slots there, or back. */
+  /** Moves the slots to the target node, or back. */
   readonly move: (back: boolean) => Promise<void>;
 };
 
@@ -40,12 +40,12 @@ const valueBytes = 1000;
 /** Megabytes of values that move. */
 const defaultMegabytes = { quick: 100, full: 1000 } as const;
 const runs = { quick: 2, full: 4 } as const;
-/** The port of the first master after the first node's, whose own Redis listeners begin at 150. */
+/** The first Redis master's offset from the base port. Holdfast's Redis listeners begin at 150. */
 const redisOffset = 170;
 const slotsOfShard = 256;
 const shardsOfCluster = 64;
 const namespace = "moved";
-/** Bytes that an item may take in a node beside its value. */
+/** A node's memory overhead per item, in bytes. */
 const overheadBytes = 250;
 /** Items of the application, in all slots of the cluster. */
 const appItems = 20_000;
@@ -60,7 +60,7 @@ const moveMsMax = 180_000;
 
 const keyOf = (at: number): string => `item:${at}`;
 
-/** Writes the application's items, and as many more into the slots that move. */
+/** Writes the application's items, and `megabytes` of values into the slots that move. */
 async function fill(
   { name, set, isMoved }: Subject,
   megabytes: number,
@@ -86,7 +86,7 @@ async function fill(
   await Promise.all(Array.from({ length: writers }, write));
 }
 
-/** Application latencies at baseline and while `work` runs. */
+/** Application latencies at baseline and while the slots move. */
 async function measured({ get, set, move }: Subject, back: boolean): Promise<Run> {
   const value = Buffer.alloc(valueBytes, "w");
   let times: number[] = [];

@@ -20,9 +20,9 @@ const node = "n2";
 const callers = 8;
 const pauseMs = 4;
 const restMs = 3000;
-/** How long a node is away, as when a machine or a pod starts again. */
+/** A node's downtime, as when a machine or pod restarts. */
 const awayMs = 20_000;
-/** A node that reads less than this between checks has only its peers' heartbeats. */
+/** A node that reads less than this between checks is receiving only heartbeats. */
 const calmBytes = 1_000_000;
 const pollMs = 500;
 
@@ -64,8 +64,8 @@ function bytesReadBy(pid: number | undefined): number {
 }
 
 /**
- * The same, after loading: replicas that others replaced meanwhile are read to their end
- * after the cluster is healthy.
+ * Waits for reads to settle first: checkpoints of replaced replicas are still being read after the
+ * cluster is healthy.
  */
 async function bytesReadWhileIdle(pid: number | undefined): Promise<number> {
   for (let before = 0; ; ) {
@@ -90,7 +90,7 @@ async function redisRestart(port: number, count: number): Promise<number> {
 
 const range = (count: number): number[] => Array.from({ length: count }, (_, at) => at);
 
-/** An application's view while every node is restarted in its turn. */
+/** Measures a rolling restart from an application's point of view. */
 async function rolling(cluster: BenchCluster, count: number) {
   const data = cluster.client.namespace("default");
   let times: number[] = [];

@@ -52,7 +52,7 @@ it("reads no more requests of a client that leaves its replies unread", async ()
   expect(await keptForClients()).toBeLessThan(32 * mib);
   expect(said.isClosed).toBe(false);
   socket.destroy();
-  // Names of clients are left.
+  // Only the client names remain.
   await eventually(async () => expect(await keptForClients()).toBeLessThan(1000));
 });
 
@@ -101,7 +101,7 @@ it("serves a reply longer than one message, and rejects one beyond the limit", a
   await redis.del("large");
 });
 
-it("answers others between the slow requests of one client", async () => {
+it("serves others between the slow requests of one client", async () => {
   const script = "local n = 0 for i = 1, 40000 do n = n + i end return n";
   const slow = await stranger();
   const request = `*3\r\n$4\r\nEVAL\r\n$${script.length}\r\n${script}\r\n$1\r\n0\r\n`;

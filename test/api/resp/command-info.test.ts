@@ -6,7 +6,9 @@ import { startRedisNode } from "../../redis/redis-node.js";
 import { RedisProcess } from "../../support/redis-server.js";
 
 type Info = [string, number, string[], number, number, number] | null;
-/** Redis describes their keys for each subcommand, and Holdfast once, as Redis 6 did. */
+/**
+ * Redis describes these commands' keys per subcommand. Holdfast does so per command, like Redis 6.
+ */
 const subcommands: Record<string, string> = {
   object: "object|freq",
   memory: "memory|usage",

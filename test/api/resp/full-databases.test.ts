@@ -23,7 +23,7 @@ async function database(db: number, config: Record<string, string>): Promise<Red
 
 const evictionOf = async (name: string) => (await sdk.admin.namespace(name)).config.eviction;
 
-it("sets the policy of the selected database only, and new ones take that of database 0", async () => {
+it("sets the policy of the selected database only, and new ones inherit database 0's", async () => {
   const [first, second] = [node.client(), node.client({ db: 1 })];
   await second.config("SET", "maxmemory-policy", "Volatile-LFU");
   expect([await evictionOf("default"), await evictionOf("db1")]).toEqual([

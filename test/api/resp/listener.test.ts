@@ -287,14 +287,14 @@ describe("the connection", () => {
 
   it("lists the keys of a node over its cluster port", async () => {
     await redis.mset({ a: "1", b: "2" });
-    // SCAN returns early on a busy machine, so one page may not be all.
+    // SCAN returns early on a busy machine, so one page may not be complete.
     const direct = redis.duplicate({ port: listener.cluster });
     const pages = await direct.scanStream({ match: "a", count: 1000 }).toArray();
     direct.disconnect();
     expect(pages.flat()).toEqual(["a"]);
   });
 
-  it("answers a long pipeline in order", async () => {
+  it("replies to a long pipeline in order", async () => {
     const pipeline = redis.pipeline();
     for (let i = 0; i < 5000; i++) pipeline.set(`k${i % 100}`, i).get(`k${i % 100}`);
     const replies = await pipeline.exec();

@@ -64,7 +64,7 @@ it("does not redirect to a recently lost node until it is known to be alive", as
   expect(peers.addressOf(other)).toBeUndefined();
 });
 
-it("waits once for a node that has frozen, and again when it answers", async () => {
+it("stops waiting for a frozen node after one timeout, until it responds again", async () => {
   const { state, peers, unanswered } = await stand();
   const bytes = Uint8Array.of(1);
   const message = { kind: "publish", channel: bytes, message: bytes, isSharded: false } as const;

@@ -11,7 +11,7 @@ beforeAll(async () => {
 });
 afterAll(async () => listener[Symbol.asyncDispose]());
 
-/** Runs a command on a new connection, and returns the history to pass to the next one. */
+/** Runs a command on a new connection, and returns the sync token to pass to the next one. */
 async function pastAfter(...args: readonly string[]): Promise<string | null> {
   const headers = { authorization: "Bearer any" };
   const response = await fetch(listener.url, {

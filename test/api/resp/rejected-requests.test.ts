@@ -255,7 +255,7 @@ it.each([
   ["/db/99/multi-exec", [["FLUSHDB"]]],
   ["/multi-exec", [["SELECT", 99], ["FLUSHDB"]]],
   ["/multi-exec", [["FLUSHDB"], knowable["RENAME"]]],
-])("runs nothing of an HTTP request that is rejected: %s %j", async (path, body) => {
+])("runs no part of a rejected HTTP request: %s %j", async (path, body) => {
   const sent = body === undefined ? {} : { method: "POST", body: JSON.stringify(body) };
   const response = await fetch(listener.url + path, {
     headers: { authorization: "Bearer x" },

@@ -148,7 +148,7 @@ it.each(Object.keys(families))("%s commands invalidate the same tracked keys", a
         ["CLIENT", "TRACKING", "ON", "BCAST"],
       ]);
       await run(node, mode, commands);
-      // It returns once all earlier changes have been delivered.
+      // Enabling tracking returns once all earlier changes have been delivered.
       using barrier = open(nodes[0] as RedisNode);
       await barrier.pipeline([
         ["HELLO", 3],
@@ -276,7 +276,7 @@ it("runs writes in batches while nobody subscribes to keyspace events", async ()
   });
 });
 
-it("returns pipelined reads of one remote slot whole, whatever their size", async () => {
+it("returns pipelined reads of one remote slot in full, whatever their size", async () => {
   using client = open(nodesOf("{big}")[1]);
   const elements = Array.from({ length: 2500 }, (_, at) => `${at}`);
   const value = "v".repeat(400_000);

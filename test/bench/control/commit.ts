@@ -21,23 +21,23 @@ export type CommitResult = {
   readonly bare: CommitFigures & Verdict;
   /** A namespace change sent to the leader, which reconfigures every shard. */
   readonly change: CommitFigures & Verdict;
-  /** The same through the SDK, which asks the leader for its position first. */
+  /** The same through the SDK, which first fetches the leader's position. */
   readonly sdkChange: CommitFigures & Verdict;
   /** Includes waiting until it is effective everywhere, as `cachectl namespace set --wait` does. */
   readonly effective: CommitFigures & Verdict;
   readonly etcdPut: CommitFigures | { readonly skipped: string };
-  /** Based on `bare`, which is equivalent to a put. */
+  /** Based on `bare`, which is equivalent to an etcd put. */
   readonly met: boolean | null;
 };
 
-/** The comparison with etcd's put, using the medians of the runs; null = not measured. */
+/** The comparison with etcd's put, using the medians of the runs; null if not measured. */
 type Verdict = {
   readonly ratio: number | null;
   readonly targetRatio: number;
   readonly met: boolean | null;
 };
 
-/** One way to make a change; `turn` makes each change distinct. */
+/** A method of making a change; `turn` makes consecutive changes differ. */
 type Way = {
   readonly name: string;
   readonly runs: number[][];
@@ -144,7 +144,7 @@ function itemsOf(turn: number): number {
 
 type Identity = { readonly requestId: string; readonly basisIndex: number };
 
-/** Changes a namespace at the leader itself, one call each, as etcd's client does. */
+/** Sends each change directly to the leader in one call, like the etcd client. */
 class LeaderClient {
   readonly #client: Client;
   #basisIndex: number;

@@ -11,14 +11,14 @@ import { Client, credentials } from "@grpc/grpc-js";
 import { removeOnExit } from "../../support/command-line.js";
 import { firstLineOf } from "../../support/machine.js";
 
-/** The part of a member's status that matters, as its JSON gateway spells it. */
+/** The relevant fields of a member's status, as named by etcd's JSON gateway. */
 type MemberStatus = {
   readonly header?: { readonly member_id?: string };
   readonly leader?: string;
 };
 
 const memberCount = 3;
-/** Milliseconds for its first election, on a machine that is busy with other things. */
+/** Timeout for the first election, allowing for a loaded machine. */
 const startMsMax = 120_000;
 const putMsMax = 10_000;
 /** Fields 1 and 2 of PutRequest, key and value, each length-delimited. */
@@ -42,7 +42,7 @@ export class EtcdPeer implements AsyncDisposable {
     this.#client = new Client(leader, credentials.createInsecure());
   }
 
-  /** Starts the members; ports from `basePort` on, two each. */
+  /** Starts the members, each with two ports from `basePort` upwards. */
   static async start(basePort: number): Promise<EtcdPeer> {
     const data = mkdtempSync(join(tmpdir(), "holdfast-bench-etcd-"));
     removeOnExit(data);
@@ -61,7 +61,7 @@ export class EtcdPeer implements AsyncDisposable {
     throw new Error(`etcd elected no leader within ${startMsMax} ms`);
   }
 
-  /** One put, answered once it is committed. */
+  /** Resolves once the put is committed. */
   put(key: string, value: string): Promise<void> {
     return new Promise((resolve, reject) => {
       this.#client.makeUnaryRequest(

@@ -32,7 +32,7 @@ const targetP99Ms = 100;
 const pauseMs = 50;
 const seenMsMax = 10_000;
 
-/** A subscriber to shard maps: when it first received each version. */
+/** Records when a subscriber first received each shard map version. */
 class Observer {
   readonly #seen: { readonly version: number; readonly at: number }[] = [];
 
@@ -45,7 +45,7 @@ class Observer {
     return this.#seen.at(-1)?.version ?? 0;
   }
 
-  /** When it had this version or a later one; undefined = not yet. */
+  /** When this or a later version arrived, or undefined if none has. */
   whenAt(version: number): number | undefined {
     return this.#seen.find((one) => one.version >= version)?.at;
   }
@@ -107,7 +107,7 @@ function lastAt(observers: readonly Observer[], version: number): number {
   return Math.max(...observers.map((one) => one.whenAt(version) ?? Number.POSITIVE_INFINITY));
 }
 
-/** The version of the map in which the shard has its next epoch. */
+/** Waits for the map version in which the shard has its next epoch. */
 async function untilHandedOver(map: MapWatch, shard: number, before: number): Promise<number> {
   const deadline = performance.now() + seenMsMax;
   while (performance.now() < deadline) {
@@ -126,10 +126,10 @@ async function untilAll(observers: readonly Observer[], version: number): Promis
   }
 }
 
-/** In which version each shard last got a new epoch, by the deltas of one node. */
+/** The map version of each shard's latest epoch change, from one node's deltas. */
 type MapWatch = { readonly newEpochs: Map<number, number>; readonly epochs: Map<number, number> };
 
-/** All observers: one stream to each node, and clients that have chosen their node themselves. */
+/** All observers: one stream to each node, and SDK clients that choose their own node. */
 class Watchers implements AsyncDisposable {
   readonly nodes: readonly Observer[];
   readonly clients: readonly Observer[];

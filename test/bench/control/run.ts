@@ -1,5 +1,5 @@
-// `npm run bench:control`: what a change of the control plane costs compared with etcd, and how
-// long a change of the shard map takes to reach every node and client. `--only commit,map`.
+// `npm run bench:control`: control plane commit latency compared with etcd, and the time for a
+// shard map change to reach every node and client. Select parts with `--only commit,map`.
 
 import { table } from "../../../cli/output/table.js";
 import { BenchCluster } from "../../support/cluster.js";

@@ -1,5 +1,5 @@
-// redis-server and memcached as peers: started on loopback with nothing on disk, filled over one
-// connection with pipelined commands of their own protocols, their memory read from the kernel.
+// redis-server and memcached as baselines. They run on loopback without persistence and are filled
+// over one pipelined connection. Their memory use is read from the kernel.
 
 import { spawn } from "node:child_process";
 import { once } from "node:events";
@@ -64,12 +64,12 @@ async function startMemcached(port: number): Promise<Server> {
 /** The peers by name. */
 export type PeerName = keyof typeof kinds;
 
-/** Sets in one write to the socket. */
+/** Set commands per socket write. */
 const batchMax = 1000;
 const startMsMax = 10_000;
 const answerMsMax = 60_000;
 
-/** Its version, or undefined when it is not installed. */
+/** The server's version, or undefined when it is not installed. */
 export function peerVersion(name: PeerName): string | undefined {
   const { program, version } = kinds[name];
   return firstLineOf(program, ["--version"])?.match(version)?.[1];
@@ -81,7 +81,7 @@ export class CachePeer implements AsyncDisposable {
   readonly #server: Server;
   readonly #socket: Socket;
   #filled = 0;
-  /** The tail of its output. */
+  /** The most recently received output. */
   #answer = "";
 
   private constructor(kind: Kind, server: Server, socket: Socket) {
@@ -93,7 +93,7 @@ export class CachePeer implements AsyncDisposable {
     });
   }
 
-  /** Starts it at the first free port from `basePort` on. */
+  /** Starts the server on the first free port at or above `basePort`. */
   static async start(name: PeerName, basePort: number): Promise<CachePeer> {
     const kind: Kind = kinds[name];
     let port = basePort;
@@ -113,7 +113,6 @@ export class CachePeer implements AsyncDisposable {
     throw new Error(`${name} did not listen on port ${port} within ${startMsMax} ms`);
   }
 
-  /** Resident bytes now. */
   residentBytes(): number {
     return residentBytes(this.#server.pid);
   }

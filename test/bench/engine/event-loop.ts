@@ -3,10 +3,10 @@
 
 import { Lateness, type Pause } from "./lateness.js";
 
-/** The work of a run. */
+/** The parameters of a run. */
 export type Load = {
   readonly ms: number;
-  /** Requests per second; 0 = a process that does no work. */
+  /** Requests per second; 0 for an idle process. */
   readonly perSecond: number;
   readonly request: () => void;
   /** Called 40 times a second, as src/driver ticks. */
@@ -27,7 +27,7 @@ const sliceMax = 64;
 /** The queue limit, in milliseconds of requests. Further requests are rejected. */
 const queueMs = 200;
 
-/** Runs a load to its end. */
+/** Runs a load for its full duration. */
 export function runLoad(load: Load): Promise<LoadResult> {
   const begin = performance.now();
   const lateness = new Lateness(begin);

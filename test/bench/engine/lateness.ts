@@ -14,9 +14,8 @@ export type Pause = {
 const spacingMs = 1;
 
 /**
- * Assumes an event at every millisecond. The event loop reports each iteration, and each event
- * since the last time was late by the time that passed since it arrived: a pause of 50 ms counts
- * for all that arrive during it, not once.
+ * Assumes that one event arrives every millisecond, and records how long each waits for the next
+ * event loop iteration. A 50 ms pause therefore yields 50 samples, not one.
  */
 export class Lateness {
   readonly #samples: number[] = [];
@@ -26,7 +25,7 @@ export class Lateness {
     this.#next = now + spacingMs;
   }
 
-  /** The event loop serves what has arrived by `now`. */
+  /** Records the delay of every event that arrived by `now`. */
   serve(now: number): void {
     for (; this.#next <= now; this.#next += spacingMs) this.#samples.push(now - this.#next);
   }

@@ -60,7 +60,7 @@ function holderOf(kind: string, itemsMax: number): Holder {
   }
 }
 
-/** Objects that live for a while, and how many are made. */
+/** How many objects the warm-up retains at a time, and how many it allocates. */
 const warmLiving = 20_000;
 const warmObjects = 4_000_000;
 

@@ -8,14 +8,14 @@ import { startSubject } from "./subject.js";
 
 /** One implementation's results. */
 export type MemoryFigures = {
-  /** At the worst of the counts. */
+  /** The maximum over all item counts. */
   readonly bytesPerItem: number;
   /** The item count at which it was measured. */
   readonly atItems: number;
   readonly byCount: readonly { readonly items: number; readonly bytesPerItem: number }[];
 };
 
-/** Implementations by their names in the report; undefined = not installed. */
+/** Implementations by their names in the report; undefined if not installed. */
 export type MemoryResult = {
   readonly items: number;
   readonly holdfast: MemoryFigures;

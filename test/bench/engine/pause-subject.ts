@@ -39,15 +39,17 @@ export type MixedResult = LoadResult & {
 /** The result of reclaiming expired items. */
 export type SurgeResult = LoadResult & {
   readonly items: number;
-  /** Milliseconds from the moment at which all expired until the last was freed; null = not yet. */
+  /**
+   * Milliseconds from the simultaneous expiry until the last item was freed; null if unfinished.
+   */
   readonly reclaimedMs: number | null;
 };
 
-/** The result of a change of the policy. */
+/** The result of an eviction policy change. */
 export type SwitchResult = LoadResult & {
   readonly items: number;
   readonly lost: number;
-  /** Milliseconds in which the configs of all shards were applied, one after the other. */
+  /** Milliseconds taken to reconfigure all shards sequentially. */
   readonly appliedMs: number;
 };
 
@@ -67,7 +69,7 @@ export function pauseSubject(items: number): SubjectApi {
   };
 }
 
-/** Bytes that one item is charged with. */
+/** The accounted size of one item, in bytes. */
 function footprint(): number {
   const node = new ShardedEngine(2 ** 30);
   node.mutate(0, setRequest(new Uint8Array(keyLength), new Uint8Array(valueLength), 1));
@@ -80,7 +82,7 @@ class MixedLoad {
   readonly #key = new Uint8Array(keyLength);
   readonly #value = new Uint8Array(valueLength);
   readonly #items: number;
-  /** TTLs are spread evenly up to here. */
+  /** TTLs are uniformly distributed up to this limit. */
   readonly #ttlMsMax: number;
   /** Items beyond this number were never set. */
   #newest = 0;
@@ -125,7 +127,7 @@ class MixedLoad {
     };
   }
 
-  /** 70 gets, 10 overwrites, 15 new items, 3 deletes and 2 touches of 100 requests. */
+  /** The mix: 70% gets, 10% overwrites, 15% inserts, 3% deletes and 2% touches. */
   #request(): void {
     const node = this.#node;
     const draw = this.#random.between(0, 99);
@@ -184,12 +186,12 @@ class MixedLoad {
   }
 }
 
-/** A node with `items` that stay and as many that expire at one moment. */
+/** A node with `items` long-lived items, and as many that expire simultaneously. */
 export function surgeSubject(items: number): SubjectApi {
   const node = new ShardedEngine(16 * 2 ** 30);
   const key = new Uint8Array(keyLength);
   const value = new Uint8Array(valueLength);
-  /** Footprint of the items that stay. */
+  /** Footprint of the long-lived items. */
   let persistentBytes = 0;
   const fill = (from: number, ttl: number) => {
     for (let n = from; n < from + items; n++) {

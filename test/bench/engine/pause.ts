@@ -8,13 +8,13 @@ import type { Pause } from "./lateness.js";
 import type { MixedResult, SurgeResult, SwitchResult } from "./pause-subject.js";
 import { startSubject } from "./subject.js";
 
-/** The result of a one-time operation, and the pauses during it. */
+/** The result of a one-time operation, and the idle process's pauses during it. */
 type Beside<Result> = Result & { readonly controlPause: Pause };
 
 export type PauseResult = {
   readonly runs: number;
   readonly runMs: number;
-  /** Medians over the runs, each figure by itself. */
+  /** The median of each quantile over the runs. */
   readonly pause: Pause;
   readonly controlPause: Pause;
   readonly mixed: readonly MixedResult[];

@@ -113,7 +113,7 @@ export function pauseText(result: PauseResult): string[] {
   ];
 }
 
-/** Items that expire at once, and a change of the policy. */
+/** Formats the results of mass expiry and of a policy change. */
 export function surgeText({ expiry, policySwitch }: SurgeFigures): string[] {
   const { items, reclaimedMs } = expiry;
   const reclaimed = reclaimedMs === null ? "not all" : `${Math.round(reclaimedMs)} ms`;

@@ -83,7 +83,7 @@ export class ShardedEngine {
   readonly engine = createCacheEngine();
   readonly stores: readonly ShardStore[];
   readonly maxBytes: number;
-  /** Shard time of all shards, whole milliseconds. */
+  /** Shard time of all shards, in integer milliseconds. */
   now = 1000 as ShardTime;
   readonly out = emptyResult();
   readonly #last = new Float64Array(shardCount).fill(2 ** 32 - 1);
@@ -97,7 +97,7 @@ export class ShardedEngine {
   readonly #timeLoggedAt = new Float64Array(shardCount);
   #configVersion = 0;
   readonly #set = new PlainItem();
-  /** Stands for the frame in which a set arrives. */
+  /** Simulates the frame in which a set arrives. */
   readonly #frame = new Uint8Array(4096);
   readonly #view = viewOf(this.#frame);
   #sets = 0;
@@ -172,7 +172,7 @@ export class ShardedEngine {
     return true;
   }
 
-  /** The driver's work 40 times a second. */
+  /** The driver's periodic work, which runs 40 times a second. */
   tick(): void {
     this.#reclaimer.tick();
     for (let shard = 0; shard < shardCount; shard++) {
@@ -189,14 +189,14 @@ export class ShardedEngine {
     }
   }
 
-  /** Items in all shards, dead ones that are not yet freed included. */
+  /** Items in all shards, including dead ones that are not yet freed. */
   items(): number {
     let items = 0;
     for (const store of this.stores) for (const one of store.stats()) items += one.items;
     return items;
   }
 
-  /** The shards that hold more than their share. */
+  /** Counts the shards that exceed their share of the budget. */
   shardsOverBudget(): number {
     return this.stores.filter((store) => store.stats().some((one) => one.bytes > one.shareBytes))
       .length;

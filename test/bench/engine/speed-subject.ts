@@ -1,5 +1,5 @@
 // Caches of 2 million items that serve random requests, each in its own process. The requests of a
-// round are made before its clock starts; every value's first byte is read. Hot path: this is the
+// round are generated before timing starts; every value's first byte is read. Hot path: this is the
 // loop that bench:engine times.
 
 import { readFileSync } from "node:fs";
@@ -12,7 +12,7 @@ import { keyLength, keyText, textAt, valueFor, valueLength, writeKey } from "./w
 const ttlMs = 3_600_000;
 const budgetBytes = 4 * 2 ** 30;
 /**
- * The commands of the holder `kind`: rounds of this many requests, answered with requests per
+ * The commands of the store `kind`. Each runs a number of requests and returns their rate per
  * second.
  */
 export function speedSubject(kind: string, items: number): SubjectApi {
@@ -59,7 +59,7 @@ function holdfast(items: number, random: Random): SubjectApi {
     args[2] = log[4 * at + 2] as number;
     args[3] = log[4 * at + 3] as number;
   };
-  /** Where each request goes: a node has routed it before the engine sees it. */
+  /** Precomputes each request's shard, since a node routes it before the engine sees it. */
   const shardsOf = (log: Buffer) =>
     Uint8Array.from({ length: log.length / keyLength }, (_, at) =>
       shardOf(log.subarray(at * keyLength, (at + 1) * keyLength)),

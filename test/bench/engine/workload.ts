@@ -19,7 +19,7 @@ export function writeKey(into: Uint8Array, n: number): void {
 
 const scratch = Buffer.alloc(keyLength);
 
-/** A method of Node's buffers that its types leave out: the quickest way from bytes to text. */
+/** An untyped method of Node's Buffer: the fastest way to decode bytes to a string. */
 type Latin1 = { readonly latin1Slice: (from: number, to: number) => string };
 
 /** Decodes the key at an offset of a buffer into a new string. */
@@ -27,7 +27,7 @@ export function textAt(bytes: Buffer, from: number): string {
   return (bytes as unknown as Latin1).latin1Slice(from, from + keyLength);
 }
 
-/** The key of item `n` as text: one flat string, the smallest and quickest that there is. */
+/** The key of item `n` as a flat string, V8's smallest and fastest representation. */
 export function keyText(n: number): string {
   writeKey(scratch, n);
   return textAt(scratch, 0);

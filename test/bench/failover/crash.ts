@@ -82,7 +82,7 @@ export async function crash(
   return times.map(rounded);
 }
 
-/** Brings ended nodes back and waits until the cluster is healthy. */
+/** Restarts stopped nodes and waits until the cluster is healthy. */
 export async function restart(cluster: BenchCluster, ids: readonly string[]): Promise<void> {
   for (const id of ids) {
     await cluster.program(id).ended();

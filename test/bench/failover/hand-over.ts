@@ -1,5 +1,5 @@
 // Planned handovers under a steady load of gets and insync sets: SIGTERM of a node, and shards
-// handed over one by one. Besides the pauses: what clients saw, and what was lost.
+// handed over one by one. Reports pauses, client errors and lost writes.
 
 import { setTimeout as delay } from "node:timers/promises";
 import type { BenchCluster } from "../../support/cluster.js";
@@ -41,7 +41,7 @@ const writePauseMs = 5;
 const readPauseMs = 50;
 /** Unmeasured warm-up time for JIT compilation. */
 const warmUpMs = 10_000;
-/** Milliseconds after a handover that still belong to it. */
+/** How long the measurement window extends past a handover. */
 const afterMs = 300;
 const sigtermRoundMs = 10_000;
 const targetP99Ms = 30;
@@ -58,7 +58,7 @@ export async function measureSigterm(
   let rounds = 0;
   while (rounds < roundsMax && (rounds === 0 || budget.fits(sigtermRoundMs))) {
     const { leader, nodes, shards } = await cluster.untilWhole();
-    // Round-robin, skipping nodes that rejoined a fully replicated cluster and have no primaries.
+    // Round-robin, skipping nodes that rejoined a fully replicated cluster and have no replicas.
     const inTurn = (index: number): string => nodes[(rounds + index) % nodes.length]?.id ?? "";
     const holds = (id: string): boolean => nodes.some((node) => node.id === id && mayLead(node));
     const victim = [0, 1, 2].map(inTurn).find(holds) ?? inTurn(0);

@@ -17,7 +17,7 @@ import { type CrashResult, measureCrashes } from "./crash.js";
 import { type HalfResult, measureHalf } from "./half.js";
 import { type HandOverResult, measureShardFailover, measureSigterm } from "./hand-over.js";
 
-/** Rounds of each part; a run that is short of time makes fewer and says so. */
+/** Rounds of each part; a run that is short of time does fewer and reports the count. */
 const fullRounds = { crash: 15, lease300: 10, leader: 10, sigterm: 6, shard: 128, half: 5 };
 const quickRounds = { crash: 2, lease300: 2, leader: 2, sigterm: 2, shard: 16, half: 1 };
 type Rounds = typeof fullRounds;

@@ -1,5 +1,5 @@
 // One application process of bench:hotkey and demo:hotkey. It reads on command from Holdfast, with
-// or without its clients' help, or from Redis Cluster with ioredis.
+// or without client-side hot key caching, or from Redis Cluster with ioredis.
 
 import { resolve } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
@@ -13,11 +13,11 @@ export type HotSubject = "helping" | "plain" | "redis";
 /** The keys to read, and for how long. */
 export type HotTask = {
   readonly subject: HotSubject;
-  /** The key that gets 90% of reads; "" = no hot key, while other reads continue. */
+  /** The key that gets 90% of reads; empty to read only the other keys. */
   readonly hot: string;
-  /** Other keys in its shard, `${beside}0` and so on. */
+  /** The prefix of other keys in the hot key's shard: `${beside}0` and so on. */
   readonly beside: string;
-  /** This process's reads per second; 0 = unthrottled, with 64 concurrent callers. */
+  /** This process's reads per second; 0 means unthrottled, with 64 concurrent callers. */
   readonly perSecond: number;
   readonly ms: number;
 };
@@ -25,7 +25,7 @@ export type HotTask = {
 export type HotOutcome = {
   readonly reads: number;
   readonly errors: number;
-  /** Milliseconds that reads of keys beside the hot one took. */
+  /** Read latencies of the other keys in the hot key's shard. */
   readonly besideMs: readonly number[];
   /** Milliseconds from the start until this client learned that the key is hot. */
   readonly toldMs: number | null;
@@ -43,7 +43,7 @@ const besideShare = 0.5;
 const besideKeys = 100;
 const otherKeys = 2000;
 const roundMs = 5;
-/** A server that is this far behind gets no more reads for a while. */
+/** Reads are skipped while this many are in flight. */
 const openMax = 4000;
 
 type Read = (key: string) => Promise<unknown>;

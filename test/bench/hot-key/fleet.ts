@@ -1,5 +1,5 @@
-// The shared part of bench:hotkey and demo:hotkey: three nodes, Redis Cluster beside them where it
-// is installed, and eight application processes that generate reads.
+// The shared part of bench:hotkey and demo:hotkey: three nodes, Redis Cluster if installed, and
+// eight application processes that generate reads.
 
 import { join } from "node:path";
 import { builtProgram } from "../../../jepsen-like/pool/worker-program.js";
@@ -13,13 +13,13 @@ import type { HotApi, HotOutcome, HotSubject, HotTargets, HotTask } from "./clie
 
 const clients = 8;
 const nodes = 3;
-/** The nodes use some ports from the first one on, and from 100 above it. */
+/** Avoids the nodes' ports, which start at the base port and at 100 above it. */
 const redisOffset = 150;
 
 /** The result of all processes together, and the CPU time of each server meanwhile. */
-export type FleetOutcome = Omit<HotOutcome, "toldMs"> & {
+export type FleetOutcome = Omit<HotOutcome, "detectedMs"> & {
   readonly serverUs: readonly number[];
-  /** When the first client learned that the key is hot; null = none did. */
+  /** When the first client learned that the key is hot; null if none did. */
   readonly toldMs: number | null;
 };
 
@@ -56,7 +56,7 @@ export class HotFleet implements AsyncDisposable {
     return new HotFleet(cluster, redis, await Promise.all(children));
   }
 
-  /** The servers' processes that a subject uses. */
+  /** The process IDs of the servers that a subject uses. */
   pidsOf(subject: HotSubject): readonly number[] {
     if (subject === "redis") return this.redis?.masters.map(({ pid }) => pid) ?? [];
     return Array.from({ length: nodes }, (_, at) => this.cluster.program(`n${at + 1}`).pid ?? 0);
@@ -71,7 +71,7 @@ export class HotFleet implements AsyncDisposable {
     return { hot, beside };
   }
 
-  /** Lets all processes read. @param task `perSecond` is for all of them together */
+  /** Runs the task in all processes. @param task `perSecond` is for all of them together */
   async run(task: HotTask): Promise<FleetOutcome> {
     const pids = this.pidsOf(task.subject);
     const before = pids.map(processorUsOfThreads);

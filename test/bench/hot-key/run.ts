@@ -1,6 +1,6 @@
-// `npm run bench:hotkey`: eight application processes send 90 of 100 reads to one key, and accept
-// answers that are up to a second old. Measures the cost to the nodes and the latency of other
-// keys, with and without client-side mitigation, and against Redis Cluster.
+// `npm run bench:hotkey`: eight application processes send 90% of their reads to one key, and
+// accept values that are up to a second old. Measures the cost to the nodes and the latency of
+// other keys, with and without client-side mitigation, and against Redis Cluster.
 
 import { table } from "../../../cli/output/table.js";
 import {
@@ -27,7 +27,7 @@ const targets = {
  */
 const calmPerSecond = 12_000;
 const hotShare = 0.9;
-/** Milliseconds in which clients learn of a new hot key. */
+/** Time for clients to detect a new hot key. */
 const warmUpMs = 3000;
 
 type Round = {

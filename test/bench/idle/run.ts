@@ -15,12 +15,10 @@ import { rounded } from "../../support/samples.js";
 const nodes = 3;
 /** Percent of a core that the whole cluster may use. */
 const targetPercent = 2;
-/**
- * Milliseconds from the start of a cluster until it has nothing left to do, and of the measurement.
- */
+/** The settling time after the cluster starts, and the duration of the measurement. */
 const fullMs = { rest: 60_000, look: 30_000 };
 const quickMs = { rest: 15_000, look: 20_000 };
-/** The first port of the bare processes, counted from the benchmark's first. */
+/** The offset of the bare processes' ports from the base port. */
 const barePortOffset = 190;
 const listenMsMax = 60_000;
 
@@ -65,7 +63,7 @@ async function bench(options: BenchOptions): Promise<BenchResult> {
   };
 }
 
-/** Starts the bare processes. They end with this one. */
+/** Starts the bare processes. They exit with this one. */
 async function startBare(firstPort: number): Promise<ChildProcess[]> {
   const program = join(home, "test/bench/idle/bare.ts");
   const ports = Array.from({ length: nodes }, (_, at) => String(firstPort + at));

@@ -32,7 +32,7 @@ export function itemsOf({ client }: BenchCluster, namespace: "pages" | "rows") {
   return client.namespace(namespace, { codec: text });
 }
 
-/** @param isLinked false = the cluster to compare with */
+/** @param isLinked false for the baseline cluster */
 async function startCluster(basePort: number, nodes: number, isLinked: boolean) {
   const cluster = await BenchCluster.start({ nodes, basePort, shards: 6 });
   const { admin } = cluster.client;
@@ -62,7 +62,7 @@ export class LinkedBench implements AsyncDisposable {
     });
   }
 
-  /** @param nodes of each cluster */
+  /** @param nodes the number of nodes per cluster */
   static async start(basePort: number, nodes: number): Promise<LinkedBench> {
     const primary = await OwnPostgres.start();
     await primary.sql(`CREATE TABLE rows (id int PRIMARY KEY, version int);

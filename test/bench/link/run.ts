@@ -23,7 +23,7 @@ async function localRatios(bench: LinkedBench, msEach: number): Promise<Record<s
   let written = 0;
   for (const [what, operate] of Object.entries(operations)) {
     const times = all.map((): number[] => []);
-    // The clusters take turns, so that the machine's noise affects all alike.
+    // The clusters alternate, so that the machine's noise affects all alike.
     const warmAt = performance.now() + msEach / 3;
     for (let turn = 0; performance.now() < warmAt + msEach; turn += 10) {
       const isWarm = performance.now() > warmAt;

@@ -10,13 +10,13 @@ import { type Fixture, scatter, sequence, text, type Workload } from "./workload
 /** A server, or all nodes of a cluster. */
 export type Subject = {
   readonly name: string;
-  /** The port that serves all keys; 0 = there is none. */
+  /** The port that serves all keys; 0 if there is none. */
   readonly port: number;
   /** The ports of Redis' primaries; empty for Holdfast. */
   readonly primaries: readonly number[];
   readonly pids: readonly number[];
   readonly fixtures: Set<Fixture>;
-  /** Operations so far, which numbers the next ones. */
+  /** The operation count so far, used to number the next operations. */
   operations: number;
 };
 
@@ -112,7 +112,7 @@ type Send = (number: number, ...commands: Command[]) => Promise<void>;
 export type SdkWorkload = {
   readonly call: (cache: Cache, n: number) => Promise<unknown>;
   readonly prepare?: (cache: Cache, n: number) => Promise<unknown>;
-  /** The same with Redis. */
+  /** The equivalent operation on Redis. */
   readonly peer: (send: Send, n: number) => Promise<unknown>;
   readonly preparePeer?: (send: Send, n: number) => Promise<unknown>;
   /** Whether Holdfast responds only after replicating, so that Redis needs WAIT. */

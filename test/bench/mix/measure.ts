@@ -1,4 +1,4 @@
-// Measures CPU time per operation, and latency at a fixed request rate. The servers take turns, so
+// Measures CPU time per operation, and latency at a fixed request rate. The servers alternate, so
 // that a change in the machine's load affects all of them.
 
 import { setTimeout as delay } from "node:timers/promises";
@@ -9,7 +9,7 @@ import { batchOf, RespClient } from "./resp-client.js";
 import { common, sequence, type Workload } from "./workloads.js";
 
 export type Effort = {
-  /** Milliseconds of a server process's CPU time in one turn, and at most for warming up. */
+  /** CPU milliseconds per server process: the target for one turn, and the warm-up limit. */
   readonly turnMs: number;
   readonly warmUpMsMax: number;
   readonly turns: number;
@@ -19,7 +19,9 @@ export type Effort = {
 /** Bounds the memory for encoded requests. */
 const operationsMax = 64_000;
 const unit = 32;
-/** While the main threads have less of the CPU time, V8 is still compiling in others. */
+/**
+ * If the main threads' share of CPU time is below this, V8 is still compiling in the background.
+ */
 const warmMainShare = 0.95;
 /** Compilation comes in bursts, so that share is taken over this many turns. */
 const calmTurns = 3;
@@ -59,7 +61,7 @@ class Runner {
     return { us: (1000 * totalMs) / count, totalMs, mainShare };
   }
 
-  /** Runs until compilation has settled. False = it had not within the limit. */
+  /** Runs until compilation has settled. Returns false if the time limit is reached first. */
   async warmUp(): Promise<boolean> {
     for (let spentMs = 0; spentMs < this.#warmUpMsMax; ) {
       let [allMs, mainMs] = [0, 0];
@@ -75,7 +77,7 @@ class Runner {
     return false;
   }
 
-  /** Microseconds so far. Replicas finish after the client has its replies. */
+  /** CPU microseconds so far. Replicas finish after the client has its replies. */
   async #used(): Promise<{ readonly all: number; readonly main: number }> {
     await delay(10);
     const sum = (of: (pid: number) => number): number =>

@@ -9,7 +9,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { RedisProcess } from "../../support/redis-server.js";
 import { RespClient } from "./resp-client.js";
 
-/** twemproxy's program, which Debian installs outside a user's PATH; undefined = not installed. */
+/** twemproxy's program, which Debian installs outside a user's PATH; undefined if not installed. */
 export const proxyProgram = ["nutcracker", "/usr/sbin/nutcracker"].find(
   (program) => spawnSync(program, ["--version"]).error === undefined,
 );
@@ -21,7 +21,7 @@ type Process = AsyncDisposable & { readonly pid: number };
 
 export class Peer implements AsyncDisposable {
   readonly primaries: RedisProcess[] = [];
-  /** The port that serves all keys; undefined = it would need twemproxy. */
+  /** The port that serves all keys; undefined if twemproxy is required but missing. */
   port: number | undefined;
   readonly #processes: Process[] = [];
 

@@ -1,5 +1,5 @@
-// `npm run bench:mix`: the server CPU time of what applications send, and the latency at a fixed
-// request rate, compared with Redis and Valkey in the same topology. `--only` takes parts and
+// `npm run bench:mix`: the server CPU time of typical application workloads, and the latency at a
+// fixed request rate, compared with Redis and Valkey in the same topology. `--only` takes parts and
 // single workloads; `--idle N` measures the cost of N idle connections instead.
 
 import { table } from "../../../cli/output/table.js";
@@ -119,7 +119,7 @@ class Mix {
     await this.#latency("latency-3-nodes", 3);
   }
 
-  /** Starts the servers if a workload is wanted. */
+  /** Starts the servers if any of these workloads is selected. */
   async #on(
     size: { readonly nodes: number; readonly shards?: number },
     names: readonly string[],
@@ -192,7 +192,7 @@ class Mix {
     this.cpu.push({ name, depth, us, isSettled });
   }
 
-  /** It starts its own servers, which must be cold. */
+  /** Starts its own servers, which must be cold. */
   #latency(name: string, nodes: number): Promise<void> {
     return this.#on({ nodes }, [name], async (all) => {
       say(name);

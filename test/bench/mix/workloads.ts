@@ -21,7 +21,7 @@ export function sequence<T>(length: number, item: (at: number) => T): T[] {
   return Array.from({ length }, (_, at) => item(at));
 }
 
-/** A number below `bound` that looks unrelated to those of its neighbours. */
+/** A pseudorandom number below `bound`, derived from `n`. */
 export function scatter(n: number, bound: number): number {
   const mixed = Math.imul(n ^ (n >>> 15), 0x2c1b3c6d);
   return ((mixed ^ (mixed >>> 13)) >>> 0) % bound;
@@ -87,7 +87,7 @@ function one(command: (n: number) => Command, needs?: Fixture): Workload {
   return { operation: (n) => [command(n)], ...(needs && { needs }) };
 }
 
-/** What applications send most. */
+/** The commands that applications use most. */
 export const common = {
   get: one((n) => ["GET", key(n)], strings),
   set: one((n) => ["SET", key(n), text, "EX", 3600], strings),
@@ -167,7 +167,7 @@ export const other = {
   ping: one(() => ["PING"]),
 } satisfies Record<string, Workload>;
 
-/** Those that are repeated on three nodes, where two of three keys are on another node. */
+/** Workloads that are repeated on three nodes, where two of three keys are on another node. */
 export const forwarded = {
   "proxy-get": common.get,
   "proxy-set": common.set,

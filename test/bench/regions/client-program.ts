@@ -33,7 +33,7 @@ type Responses = {
   readonly write: readonly string[];
   readonly read: {
     readonly times: readonly number[];
-    /** Reads that a node of the same region answered. */
+    /** Reads served by a node in the same region. */
     readonly local: number;
     readonly failed: number;
   };

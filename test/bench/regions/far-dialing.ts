@@ -4,7 +4,7 @@ import { Socket } from "node:net";
 
 type Dial = (...args: unknown[]) => Socket;
 
-/** @param links the port to dial instead, by the port of a node */
+/** @param links maps each node's port to the proxy port to dial instead */
 export function dialThrough(links: ReadonlyMap<number, number>): void {
   const prototype = Socket.prototype as unknown as { connect: Dial };
   const { connect } = prototype;

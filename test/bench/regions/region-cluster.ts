@@ -147,7 +147,7 @@ export class RegionCluster implements AsyncDisposable {
     });
   }
 
-  /** Cuts a region off from all others, or connects it again. */
+  /** Partitions a region from all others, or heals the partition. */
   setCut(region: string, isCut: boolean): void {
     for (const { from, to, proxy } of this.#links) {
       if ((from === region) === (to === region)) continue;

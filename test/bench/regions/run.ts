@@ -1,5 +1,5 @@
 // `npm run bench:regions`: five nodes in three regions with round trips of 80 to 150 ms, a client
-// process in each, and a cluster in one region beside them for comparison.
+// process in each, and a single-region cluster as the baseline.
 
 import { table } from "../../../cli/output/table.js";
 import { slotOf } from "../../../src/model/slot.js";
@@ -19,7 +19,7 @@ const quick = { windows: 4, invalidations: 30, deletes: 60, refusals: 60 };
 const shards = 16;
 const windowMs = 1000;
 const home = "eu";
-/** Ports of the second cluster. */
+/** The port offset of the baseline cluster. */
 const secondOffset = 400;
 const keys = Array.from({ length: 400 }, (_, at) => `key-${at}`);
 
@@ -144,7 +144,7 @@ async function loseHome(world: RegionCluster, eu: RegionClient, us: RegionClient
   return { ms: Math.round(ms), lostAcked: acked.length - kept, acked: acked.length };
 }
 
-/** A key in each shard: they have equal parts of the slots. */
+/** One key per shard, assuming that the slots are divided evenly. */
 function oneOfEachShard(): string[] {
   const byNumber = new Map<number, string>();
   for (let at = 0; byNumber.size < shards; at++) {

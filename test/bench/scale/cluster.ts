@@ -1,5 +1,5 @@
 // A cluster of any size around one real leader: its nodes hold leases and send heartbeats, every
-// shard has a primary and a backup, and nothing goes wrong.
+// shard has a primary and a backup, and there are no faults.
 
 import { deltaUpdate, type Topology } from "../../../src/api/grpc/topology-messages.js";
 import { type Instant, instant } from "../../../src/base/time.js";
@@ -164,7 +164,7 @@ export class LargeCluster {
     });
   }
 
-  /** As if every shard had been installed by one entry. */
+  /** Places all replicas directly, as if one log entry had installed every shard. */
   #spreadOver(regions: number): void {
     const epoch = this.#state.appliedIndex as Epoch;
     const nodes = [...this.#state.nodes.values()];

@@ -14,7 +14,7 @@ type Row = {
   readonly shards: number;
   /** The leader's CPU time for a second of heartbeats. */
   readonly heartbeatMs: number;
-  /** Microseconds to apply a change of one shard, find what is new to a client, and encode it. */
+  /** Microseconds to apply a change of one shard, compute a client's delta, and encode it. */
   readonly deltaUs: number;
   readonly deltaBytes: number;
 };
@@ -30,10 +30,10 @@ const sizes = [
 const spreads = [1, 5] as const;
 const rounds = { quick: 3, full: 9 } as const;
 const changes = { quick: 60, full: 200 } as const;
-/** The machine's noise lets a linear cost seem to grow a little faster. */
+/** Allows for noise, which can make a linear cost appear slightly superlinear. */
 const exponentMax = 1.15;
 
-/** The slope of the line through the points with logarithmic axes: 1 = linear. */
+/** The slope of a log-log fit through the points; 1 means linear growth. */
 function exponentOf(points: readonly (readonly [size: number, cost: number])[]): number {
   const logs = points.map(([size, cost]) => [Math.log(size), Math.log(cost)] as const);
   const mean = (at: 0 | 1): number => logs.reduce((sum, one) => sum + one[at], 0) / logs.length;

@@ -12,14 +12,14 @@ import { serve } from "../../support/subprocess.js";
 /** The clients that a process holds. */
 export type NearSubjectKind = "near" | "lru-cache";
 
-/** The load that it is asked to run. */
+/** The parameters of a run. */
 export type NearLoad = {
   readonly ms: number;
   /** Whether each read is awaited, which costs the same for both subjects. */
   readonly awaited: boolean;
 };
 
-/** Its result: reads per second. */
+/** The result of a run, in reads per second. */
 export type NearResult = { readonly opsPerSecond: number };
 
 type Subject = { readonly get: (key: string) => unknown; readonly hits: () => number };
@@ -27,7 +27,7 @@ type Subject = { readonly get: (key: string) => unknown; readonly hits: () => nu
 const keyCount = 10_000;
 const value = Buffer.alloc(64, "v");
 const keys = Array.from({ length: keyCount }, (_, n) => `key:${n}`.padEnd(16, "."));
-/** Reads between checks of the clock, and milliseconds until others get a turn. */
+/** Reads between checks of the clock, and milliseconds between yields to the event loop. */
 const readsPerClockCheck = 1000;
 const sliceMs = 20;
 const timeoutMs = 30_000;

@@ -22,7 +22,8 @@ export async function measureNear(
 ): Promise<NearRow[]> {
   say("near: hits beside lru-cache");
   await using cluster = await BenchCluster.start({ nodes: 1, basePort: options.basePort });
-  // A full run outlasts the usual minute, after which values would be read from the node again.
+  // A full run outlasts the default near cache TTL of a minute, after which values would be read
+  // from the node again.
   const { admin } = cluster.client;
   const { index } = await admin.setNamespace("default", { near_max_ttl_ms: "1h" });
   await admin.waitEffective("default", index);

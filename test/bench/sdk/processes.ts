@@ -1,5 +1,6 @@
-// `npm run bench:sdk -- --processes N`: gets at `holdfast --processes N` and at one node, in turn,
-// each with N applications. It shows how much a machine gains that has cores for all of them.
+// `npm run bench:sdk -- --processes N`: get throughput of `holdfast --processes N` and of a single
+// node, measured alternately with N applications each. Shows the speedup on a machine with enough
+// cores.
 
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
@@ -23,7 +24,7 @@ import type { Load } from "./subject.js";
 
 const inFlight = 512;
 const warmUpMs = 2000;
-/** Ports of the second machine, counted from the first one's. */
+/** The port offset of the multi-process server. */
 const otherOffset = 30;
 const wholeMsMax = 180_000;
 

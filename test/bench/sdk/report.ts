@@ -48,7 +48,7 @@ function measured(rows: readonly Row[], operation: string, inFlight: number): re
 }
 
 /**
- * Holdfast's CPU time relative to the most efficient peer; lower is better, null = not measured.
+ * Holdfast's CPU time relative to the most efficient peer; lower is better, null if not measured.
  */
 export function cpuRatiosOf(rows: readonly Row[]): Record<string, number | null> {
   const ratio = (operation: string, inFlight: number): number | null => {
@@ -67,7 +67,7 @@ export function cpuRatiosOf(rows: readonly Row[]): Record<string, number | null>
   };
 }
 
-/** Holdfast's figures relative to the best peer's; null = not measured, or the peer is missing. */
+/** Holdfast's figures relative to the best peer's; null if not measured or the peer is missing. */
 export function ratiosOf(rows: readonly Row[]) {
   const find = (operation: string, inFlight: number, isPeer: (kind: SubjectKind) => boolean) =>
     measured(rows, operation, inFlight).filter(({ kind }) => isPeer(kind));

@@ -27,7 +27,7 @@ import { benchTls } from "./tls.js";
 /** `warmUpMs` is the length of each row's JIT warm-up run. */
 const full = { runs: 7, ms: 2000, warmUpMs: 2000 };
 const quick = { runs: 3, ms: 600, warmUpMs: 1500 };
-/** Ports of the peers, counted from the cluster's first one. */
+/** The peers' offsets from the base port. */
 const redisOffset = 150;
 const echoOffset = 160;
 

@@ -14,12 +14,12 @@ import { serve } from "../../support/subprocess.js";
 export type SubjectKind = "holdfast" | "ioredis" | "ioredis-auto-pipelining" | "echo";
 
 /**
- * `insync` = sets that are answered once all in-sync replicas have them, or at Redis one replica;
- * `mixed` = nine gets to one set; `load` = `getOrLoad` of items that are there.
+ * `insync`: sets acknowledged by all in-sync replicas (one replica in Redis). `mixed`: nine gets
+ * per set. `load`: `getOrLoad` of cached items.
  */
 export type Operation = "get" | "set" | "insync" | "mixed" | "load";
 
-/** The load that it is asked to run. */
+/** The parameters of a run. */
 export type Load = {
   readonly operation: Operation;
   /** The number of concurrent workers, each with one operation in flight. */
@@ -42,7 +42,7 @@ type Subject = {
   readonly load?: (key: string) => Promise<number>;
 };
 
-/** A busy machine may make an operation wait; the load is late then, but continues. */
+/** Generous, so that a busy machine delays operations instead of failing them. */
 const timeoutMs = 30_000;
 const keyCount = 10_000;
 const keyLength = 16;
@@ -62,7 +62,7 @@ async function holdfast(address: string): Promise<Subject> {
   };
 }
 
-/** Every item is there, so nothing is ever loaded. */
+/** Every item is cached, so this loader never runs. */
 function absent(): never {
   throw new Error("an item is not there");
 }
@@ -72,7 +72,7 @@ function ioredis(address: string, enableAutoPipelining: boolean): Subject {
   return {
     get: async (key) => (await redis.getBuffer(key))?.length ?? 0,
     set: (key) => redis.set(key, value),
-    // Both are sent at once; the second is answered when a replica has the first.
+    // Pipelined: WAIT returns once a replica has the write.
     insync: (key) => Promise.all([redis.set(key, value), redis.wait(1, timeoutMs)]),
   };
 }

@@ -122,7 +122,7 @@ describe("pipelined writes to one slot", () => {
     expect(new Set(keyCounts)).toEqual(new Set([1]));
   });
 
-  /** Sends a write on a new connection, and resets that while the write waits in a group. */
+  /** Sends a write on a new connection, and resets it while the write waits in a group. */
   async function writeAndReset(added: ReturnType<typeof holdGroups>, line: string): Promise<void> {
     added.mockClear();
     const closed = vi.spyOn(Connection.prototype, "closed");

@@ -15,7 +15,7 @@ const alone = {
   broadcast: async () => 0,
 } as unknown as Peers;
 
-it("finds every pattern that matches, as patterns come and go", () => {
+it("finds every pattern that matches, as patterns are added and removed", () => {
   const random = new Random(1);
   const textOfParts = (parts: readonly string[]): string =>
     Array.from({ length: random.between(0, 4) }, () => random.pick(parts)).join("");

@@ -26,7 +26,7 @@ it("waits only for writes that were in flight", () => {
   own.onRecord(record(1), () => received.push(1));
   own.begin();
   own.onRecord(record(2), () => received.push(2));
-  // It has changed nothing.
+  // The write changed nothing.
   first(undefined);
   expect(received).toEqual([1]);
 });
