@@ -21,7 +21,7 @@ const endMsMax = 300_000;
 export type CapturedProcess = {
   readonly child: ChildProcess;
   output(): string;
-  /** The text on stderr, except the line that reports a machine too busy to be ready soon. */
+  /** The text on stderr, except the warning about unavailable shards that a slow start causes. */
   errors(): string;
   /** Whether it has exited and all its output has been read. */
   isOver(): boolean;

@@ -1,6 +1,6 @@
 // `npm run bench:size`: compares the predictions of `cachectl size` with clusters sized
-// accordingly. They must keep all items, stay within their containers, and take about that CPU
-// time.
+// accordingly. They must keep all items, stay within their containers, and use about the predicted
+// CPU time.
 
 import { type LoadPlan, SteadyLoad } from "../../cli/load/steady-load.js";
 import { table } from "../../cli/output/table.js";
@@ -74,7 +74,7 @@ async function measured(
   return rows;
 }
 
-/** The time of all nodes for one request, once their code is warm. */
+/** CPU microseconds per request over all nodes, after a warm-up. */
 async function processorUs(pids: readonly number[], plan: LoadPlan): Promise<number> {
   const used = (): number => pids.reduce((sum, pid) => sum + processorUsOfThreads(pid), 0);
   await new SteadyLoad().run(plan);

@@ -15,7 +15,7 @@ const nodes = ["n1", "n2", "n3"];
 const proxyOffset = 50;
 const httpOffset = 100;
 
-/** It has its own thread, so that a busy client does not count as a busy node. */
+/** Runs in its own thread, so that a busy client does not count as a busy node. */
 const pinger = `
 const { workerData: { targets, longest } } = require("node:worker_threads");
 for (const { port, pid } of targets) {
@@ -85,7 +85,7 @@ const cases: Record<string, Case> = {
   strings: largeWrite("'SET', KEYS[1] .. i", 2 ** 20),
   list: largeWrite("'RPUSH', KEYS[1]", 2 ** 10),
   keys: largeWrite("'SET', KEYS[1] .. i", 2 ** 11),
-  // These come last, since their subscriptions stay.
+  // These come last, since their subscriptions persist.
   async subscribers({ client, basePort }) {
     const subscribe = async (): Promise<void> => {
       const subscriber = await RespClient.open(basePort + proxyOffset);

@@ -21,7 +21,7 @@ const full = { tags: 5_000_000, items: 20_000 };
 const quick = { tags: 300_000, items: 5000 };
 /** Each tag is a record in every shard and replica, so more shards would only lengthen the run. */
 const shards = 4;
-/** Tags of one request, and requests in flight. */
+/** Tags per request, and requests in flight. */
 const batch = 1000;
 const atOnce = 4;
 /** The number of memory samples. By the second, nodes have reached their tag limit. */
@@ -120,7 +120,7 @@ async function invalidate(
   return next;
 }
 
-/** How long receipts of one tag take, one after the other. */
+/** Measures the receipt latency of sequential single-tag invalidations. */
 async function measure(items: NamespaceClient<Uint8Array>, name: string): Promise<Summary> {
   const times: number[] = [];
   for (let i = 0; i < receipts; i++) {

@@ -93,7 +93,7 @@ describe("a retry", () => {
     expect(primary.evaluate(async)).toMatchObject({ insync: false });
   });
 
-  it("below what the client acknowledged is refused, and never applied", () => {
+  it("of an already acknowledged request is refused, and never applied", () => {
     const primary = shard();
     increment(primary, "c", 1);
     increment(primary, "c", 5, 3);

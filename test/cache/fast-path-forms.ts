@@ -21,7 +21,7 @@ export function asReceived(sequence: Sequence, time: ShardTime, record: DataReco
   return new PlainReader(bytes, viewOf(bytes)).read(0) ?? record;
 }
 
-/** The records that the fast path makes of a request; undefined = it declines. */
+/** The records that the fast path produces for a request, or undefined if it declines. */
 export function decidedPlainly(
   store: ShardStore,
   request: MutationRequest,
@@ -36,7 +36,7 @@ export function decidedPlainly(
   return [...evictions, item];
 }
 
-/** As {@link ShardStore.read}, by the fast path where that is possible. */
+/** Like {@link ShardStore.read}, but uses the fast path where possible. */
 export function readPlainly(
   store: ShardStore,
   { namespace, key, time }: { namespace: NamespaceId; key: Uint8Array; time: ShardTime },
@@ -47,7 +47,7 @@ export function readPlainly(
   return store.readPlain(item, out) ? out.isHit : store.read(namespace, key, time, out);
 }
 
-/** Fills the item with a set. False = it has a rare field, or is another request. */
+/** Fills the item from a set request. Returns false for other requests or uncommon fields. */
 function fillPlainSet(item: PlainItem, request: MutationRequest): boolean {
   if (request.kind !== "set") return false;
   const { key, value, condition, tags, graceMs, loadStamp, identity } = request;

@@ -1,4 +1,4 @@
-// Locks in a shard's store: their stored form, how waiters block, and what a flush leaves.
+// Locks in a shard's store: their stored form, how waiters block, and what survives a flush.
 
 import fc from "fast-check";
 import { expect, it } from "vitest";

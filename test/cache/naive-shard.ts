@@ -1,5 +1,5 @@
-// The naive model of a shard: plain arrays, scanned from end to end, and a list of everything that
-// was ever invalidated. Slow and obvious, written from the rules and not from the engine.
+// The reference model of a shard: linear scans of plain arrays, and a list of all invalidations. It
+// is slow but simple, and derived from the specification, not from the engine.
 import type { MutationOutcome } from "../../src/model/data-record.js";
 import type { NamespaceConfig } from "../../src/model/namespace-config.js";
 import type { NaiveOrder } from "./eviction/naive-order.js";
@@ -30,7 +30,10 @@ export type NaiveNamespace = {
   order: NaiveOrder;
 };
 
-/** tag undefined = the whole namespace; floor = all tagged items with a lower stamp than this. */
+/**
+ * Covers the whole namespace unless `tag` or `floor` is set. `floor` covers all tagged items with a
+ * lower stamp.
+ */
 type Invalidation = {
   readonly namespace: number;
   readonly at: number;
@@ -64,7 +67,7 @@ export function naiveFootprint(
   }
 }
 
-/** Whether an item's expiry and grace are over. */
+/** Whether an item's expiry and grace have passed. */
 export function isOver(item: Pick<NaiveItem, "expiresAt" | "graceMs">, now: number): boolean {
   return item.expiresAt !== 0 && item.expiresAt + item.graceMs <= now;
 }
@@ -74,7 +77,7 @@ export class NaiveShard {
   items: NaiveItem[] = [];
   readonly dedupe: NaiveDedupe;
   readonly #tagsMax: number;
-  /** Every delete: the last for each key. */
+  /** The sequence of each key's last delete. */
   readonly #deletes = new Map<string, number>();
   #invalidations: Invalidation[] = [];
   /** The last TIME record's time. */
@@ -96,7 +99,7 @@ export class NaiveShard {
     return this.items.find((item) => item.namespace === namespace && item.key === key);
   }
 
-  /** The records that invalidated an item. */
+  /** The sequences of the records that invalidated an item. */
   killsOf(item: Pick<NaiveItem, "namespace" | "stamp" | "tags">): number[] {
     return this.#invalidations
       .filter((one) => one.namespace === item.namespace)
@@ -163,7 +166,10 @@ export class NaiveShard {
     this.#invalidations.push({ namespace, at, ...tagField });
   }
 
-  /** The tags that must be forgotten before `tags` are invalidated, lowest stamp first. */
+  /**
+   * The tags that must be evicted from the tag table before `tags` are invalidated, lowest stamp
+   * first.
+   */
   tagsToForget(namespace: number, tags: readonly string[]): { namespace: number; tag: string }[] {
     const remembered = this.#remembered();
     const isHere = (one: Invalidation, tag: string) =>

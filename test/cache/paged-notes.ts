@@ -4,10 +4,10 @@
 import { fromUtf8, utf8 } from "../../src/base/bytes.js";
 import type { StepItems } from "../../src/model/step.js";
 
-/** Notes in a page. */
+/** Notes per page. */
 const notesMax = 3;
 
-/** The item's first and last page, or "-" if it is not a paged item. */
+/** The item's first and last page, or undefined if it is not a paged item. */
 function rangeOf(items: StepItems, key: Uint8Array): [first: number, last: number] | undefined {
   const item = items.get(key);
   const match = item && /^notes (\d+) (\d+)$/.exec(fromUtf8(item.value));
@@ -50,7 +50,7 @@ export function dropNotes(items: StepItems, key: Uint8Array): void {
   write(items, key, [range[0] + 1, range[1]], pages);
 }
 
-/** All notes, with "missing" for those of a page that is not there. */
+/** All notes, with "missing" for each absent page. */
 export function notesOf(items: StepItems, key: Uint8Array): string {
   const [range, pages] = [rangeOf(items, key), items.pages(key)];
   if (range === undefined || pages === undefined) return "-";

@@ -78,7 +78,7 @@ describe("pages", () => {
     expect(shard.stats()?.bytes).toBeGreaterThan(36 * mib);
   });
 
-  it("can be removed from an item that is larger than its budget has become", () => {
+  it("can be removed from an item that exceeds a reduced budget", () => {
     const shard = shardWith({ config: { config: { eviction: "none" } } });
     fill(shard, "{k}a", 30);
     shard.configure({ version: 99, shareBytes: 100, config: { eviction: "none" } });

@@ -43,7 +43,7 @@ export class ShardWorld {
   onRecord: (at: number, record: DataRecord, now: number) => void = () => {};
   last = firstEpoch - 1;
   now = 1000;
-  /** Whether the backup learns late what is acknowledged: it then holds dead items for longer. */
+  /** Whether acknowledgements reach the backup late, so that it holds dead items for longer. */
   readonly #lagging: boolean;
   readonly #clusterVersion: ClusterVersion;
   #configVersion = 10;
@@ -59,7 +59,7 @@ export class ShardWorld {
     for (const name of namespaceNames) this.#create(name);
   }
 
-  /** Gives a record its sequence and applies it everywhere but in the model. */
+  /** Gives a record its sequence and applies it to both stores, but not to the model. */
   log(record: DataRecord): number {
     if (!this.#lagging) this.backup.sweep(sequence(this.last), 0);
     this.last++;
@@ -248,10 +248,10 @@ export class ShardWorld {
     const namespace = this.model.namespaces.find((one) => one.id === put.namespace);
     const victims = records.filter((record) => record.kind === "evict");
     expect(records.length).toBe(victims.length + 1);
-    if (namespace === undefined) throw new Error("the model knows the namespace");
+    if (namespace === undefined) throw new Error("the model lacks the namespace");
     const items = victims.map((record) => {
       const item = this.model.find(record.namespace, fromUtf8(record.key));
-      if (item === undefined) throw new Error("a victim is an item that is there");
+      if (item === undefined) throw new Error("a victim does not exist");
       expect(item.namespace).toBe(put.namespace);
       expect(item.key, "the replaced item is not evicted").not.toBe(put.key);
       return item;
@@ -329,14 +329,14 @@ export class ShardWorld {
   #pass(): void {
     const now = shardTime(this.now);
     const due = this.model.items.filter((item) => item.expiresAt !== 0 && item.expiresAt <= now);
-    // An expired item is noticed about a second later.
+    // Expiry is detected up to about a second late.
     if (due.length > 0) expect(this.primary.expiryDue(shardTime(now + 2000))).toBe(true);
     this.log({ kind: "time", now });
     this.model.pass(this.now);
     expect(this.primary.expiryDue(now)).toBe(false);
   }
 
-  /** The primary frees all that is acknowledged, the backup less. */
+  /** The primary frees all dead items, and the backup only some. */
   #sweep(lag: number): void {
     const dead = this.model.items.filter((item) => this.model.isDead(item));
     const hidden = this.engine.bytesUsed();
@@ -414,7 +414,7 @@ export class ShardWorld {
     this.model.invalidate(id, at);
   }
 
-  /** An id whose keys share no bucket of key stamps with others: the model knows exact keys. */
+  /** A namespace id whose keys share no key stamp bucket, since the model tracks exact keys. */
   #freeId(): number {
     for (;;) {
       const id = this.#nextNamespace++;

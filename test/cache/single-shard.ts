@@ -14,7 +14,7 @@ import type {
 import { type ConfigOptions, configRecord, emptyResult, firstEpoch } from "./requests.js";
 
 export type LoneOptions = CacheEngineOptions & {
-  /** The namespace's config record; the default has id 7, name `n`, 64 MiB, lru. */
+  /** The namespace's config record; the default has id 7, name `n`, and default settings. */
   readonly config?: ConfigOptions;
   /** By default the newest. */
   readonly clusterVersion?: ClusterVersion;
@@ -26,7 +26,7 @@ export class SingleShard {
   readonly records: SequencedRecord[] = [];
   last: number;
   now = 1000;
-  /** A check of the invariants reads every item, so a test with thousands asks for fewer. */
+  /** Each invariant check reads every item, so tests with many items check less often. */
   recordsPerCheck = 1;
 
   constructor(options: LoneOptions = {}, beginning = firstEpoch) {
@@ -87,7 +87,7 @@ export class SingleShard {
     return hit ? Number.NaN : out.reveals;
   }
 
-  /** The keys that a read would find, of those given, without touching their order. */
+  /** Returns those of `keys` that are stored, without affecting the eviction order. */
   present(keys: readonly string[], namespace = 7): string[] {
     return keys.filter((key) =>
       this.store.copyOf({ namespace: namespaceId(namespace), key: utf8(key) }),

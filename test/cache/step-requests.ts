@@ -19,7 +19,7 @@ export type MutationStep = Extract<
   { op: "set" | "delete" | "touch" | "increment" | "invalidate" }
 >;
 
-/** The request of a step. Values of sets are digits as long as they are short, for increments. */
+/** Builds a step's request. Values consist of digits, so that short ones can be incremented. */
 export function requestOf(step: MutationStep, model: NaiveShard, last: number): MutationRequest {
   switch (step.op) {
     case "delete":

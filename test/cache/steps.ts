@@ -13,7 +13,7 @@ type SetStep = Named & {
   /** For if-version: the offset from the actual version; for source-version: the version. */
   readonly operand: number;
   readonly concern: "async" | "coherent" | "insync" | undefined;
-  /** How many sequences ago the load began; undefined = a plain set. */
+  /** How many sequences ago the load began; undefined for a plain set. */
   readonly loadAge: number | undefined;
   readonly identity: StepIdentity | undefined;
 };

@@ -204,7 +204,7 @@ describe("the digest", () => {
     expect(new Set([base, ...digests]).size).toBe(changes.length + 1);
   });
 
-  it("depends on neither reads nor the order in which items came", () => {
+  it("depends on neither reads nor the eviction order", () => {
     const primary = busyShard();
     const before = primary.digest();
     for (let i = 0; i < 20; i++) primary.read(`k${i}`);

@@ -26,7 +26,7 @@ function fixture() {
   return { shard, skips, build, skip };
 }
 
-it("never skips a present tag, and nearly all others, while tags come and go", () => {
+it("never skips a present tag, but skips nearly all others, under tag churn", () => {
   const { shard, build, skip } = fixture();
   const [items, writes] = [1000, 12_000];
   const bases = new Set<number>();

@@ -8,9 +8,9 @@ import { addNote, dropNotes, notesOf } from "./paged-notes.js";
 
 /**
  * `read k…` returns the values. `put v k…` writes one value under all keys. `add k…` adds one to
- * each and returns the sums. `fail k…` writes, and then gives up. `note v k…` adds a note to what
- * is kept in pages under each key, `drop k…` removes the oldest notes, and `notes k…` returns them.
- * `take k` removes an item, and waits until there is one.
+ * each and returns the sums. `fail k…` writes, and then throws. `note v k…` appends a note to each
+ * key's paged list, `drop k…` removes the oldest notes, and `notes k…` returns them. `take k`
+ * removes an item, blocking until one exists.
  */
 export const textSteps: StepProgram = (payload, items) => {
   const call = payloadBytes(payload);

@@ -7,7 +7,7 @@ import { WriteTimes } from "../../src/cache/write-times.js";
 import { sequence, shardTime } from "../../src/model/ids.js";
 
 describe("write times", () => {
-  it("are exact while there are few, in whatever order they come", () => {
+  it("are exact while there are few, in any insertion order", () => {
     const times = new WriteTimes();
     const order = Array.from({ length: 300 }, (_, i) => (i * 77) % 300);
     for (const one of order) times.record(sequence(one + 1), shardTime(one * 1000));

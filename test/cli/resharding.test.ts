@@ -125,7 +125,7 @@ describe("a repeated command", () => {
   it("succeeds if the shard or its primary is already on the target", async () => {
     const move = [...at, "shard", "move", "1", "--to", "n2"];
     expect(await cachectl(move)).toMatchObject({ code: 0, out: "shard 1 is already on n2\n" });
-    // A mistyped name never existed.
+    // An unknown source node is still an error.
     expect((await cachectl([...move, "--from", "n9"])).code).toBe(3);
     const failover = [...at, "shard", "failover", "1", "--to", "n2", "--wait"];
     expect(await cachectlJson(failover)).toMatchObject({

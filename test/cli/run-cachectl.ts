@@ -16,7 +16,7 @@ export type TerminalOptions = {
   /** Receives stdout while the command runs. */
   readonly onOutput?: (text: string) => void;
   readonly commandLine?: Buffer;
-  /** The user's response to any prompt; undefined = not interactive. */
+  /** The user's response to any prompt; undefined if not interactive. */
   readonly agrees?: boolean;
 };
 
@@ -57,7 +57,7 @@ export async function cachectl(
   return { code, out: Buffer.concat(out).toString(), err };
 }
 
-/** Runs it with `-o json` and reads the one value that it wrote. */
+/** Runs `cachectl` with `-o json` and parses its output. */
 export async function cachectlJson(
   args: readonly string[],
   options: TerminalOptions = {},

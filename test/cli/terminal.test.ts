@@ -61,7 +61,7 @@ describe("Ctrl-C", () => {
     eventually(() => {
       const calls = cluster.nodes.flatMap((node) => node.calls);
       if (calls.some((call) => call.method === method)) return signal;
-      throw new Error(`nobody was asked ${method}`);
+      throw new Error(`no node received ${method}`);
     });
 
   it("stops watching an operation and notes that it continues", async () => {

@@ -90,7 +90,7 @@ describe("help", () => {
       expect(out).toMatch(/^Usage: cachectl/);
     }
     expect((await cachectl(["get", "--help"])).out).toContain("--endpoints");
-    // No node serves it.
+    // Nodes do not support a forced failover.
     expect((await cachectl(["shard", "failover", "--help"])).out).not.toContain("--force");
   });
 

@@ -1,5 +1,5 @@
-// `npm run bench:sdk -- --tls`: the same reads at a node with TLS and credentials and at one
-// without, in turn, each with a client process of its own.
+// `npm run bench:sdk -- --tls`: compares reads from a node with TLS and credentials and from one
+// without. They are measured alternately, each with its own client process.
 
 import { table } from "../../../cli/output/table.js";
 import { BenchCluster } from "../../support/cluster.js";
@@ -14,13 +14,13 @@ import { median, rounded } from "../../support/samples.js";
 import { type SubjectProcess, startSubject, Together } from "./process.js";
 import type { Load } from "./subject.js";
 
-/** TLS may cost a quarter of the gets per second with 512 in flight. */
+/** TLS may cost at most a quarter of the get throughput with 512 in flight. */
 const target = 0.75;
 const depths = [1, 64, 512] as const;
-/** Ports of the second cluster, counted from the first one's. */
+/** The port offset of the TLS cluster. */
 const secureOffset = 20;
 const warmUpMs = 2000;
-/** Long, so that a busy machine does not end it: reads do not depend on it. */
+/** Long enough not to expire on a busy machine. It does not affect read performance. */
 const leaseMs = 10_000;
 
 /** A client and the node that it reads from. */

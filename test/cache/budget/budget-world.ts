@@ -90,7 +90,7 @@ export class World {
     }
   }
 
-  /** A set that the shard's primary on another node has logged. */
+  /** Applies a set that the shard's primary on another node has logged. */
   copy(at: number, key: string, bytes: number): void {
     const store = this.#store(at);
     this.log(store, {
@@ -108,7 +108,7 @@ export class World {
     });
   }
 
-  /** A write that is not yet flushed to the origin. */
+  /** Applies a write that is not yet flushed to the origin. */
   dirty(at: number, key: string): void {
     const item = { namespace, key: utf8(key), value: new Uint8Array(10), expiresAt: shardTime(0) };
     this.log(this.#store(at), { kind: "dirty", ...item, isGone: false, dedupe: undefined });
@@ -123,8 +123,8 @@ export class World {
   }
 
   /**
-   * Splits a shard as if it had all slots. Returns where each key is from now on.
-   * @param changes come with the halves' shares
+   * Splits a shard as if it had all slots. Returns a function from a key to its new shard.
+   * @param changes config changes to apply to both halves
    */
   split(at: number, changes: Partial<NamespaceConfig> = {}): (key: string) => number {
     const added = shardId(this.stores.length);

@@ -35,7 +35,7 @@ describe("shards with a common budget", () => {
   });
 
   it.each([3.9, 8])(
-    "keep a hot item of %d MiB in a part of 4 MiB, and some others beside it",
+    "keep a hot item of %d MiB in a 4 MiB budget, along with some others",
     (size) => {
       const world = new World(20, { maxBytes: 12 * mib, eviction: "lru" }, 1 / 3);
       for (let i = 0; i < 2000; i++) world.set(i, `k${i}`, 4000);
@@ -52,7 +52,7 @@ describe("shards with a common budget", () => {
     },
   );
 
-  it("do not evict the item that a waiting write replaces, when it outgrows the node's part", () => {
+  it("do not evict the item that a waiting write replaces if it outgrows the node's share", () => {
     const world = new World(4, { maxBytes: 12 * mib, eviction: "lru" }, 1 / 3);
     for (let i = 0; i < 20_000; i++) world.set(i, `k${i}`, 10);
     world.set(1, "large", 3 * mib);

@@ -137,7 +137,7 @@ describe("lru", () => {
     const primary = shard("lru", 3);
     put(primary, "a", "b");
     primary.send(setRequest("c", "v", { ttl: 10 }));
-    // The change is detected about a second later.
+    // Expiry is detected up to about a second late.
     primary.now += 2000;
     put(primary, "d");
     expect(evicted(primary)).toBe("c");

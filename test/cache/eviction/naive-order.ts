@@ -4,7 +4,7 @@ import type { EvictionPolicy } from "../../../src/model/namespace-config.js";
 /** `uses` counts accesses since insertion; `priority` is what `lfu` sorts by. */
 type Row = { readonly key: string; used: number; uses: number; priority: number };
 
-/** Uses that `lru` counts, and how far `lfu` lets a priority rise above the age. */
+/** The limits on the `lru` use count, and on how far an `lfu` priority may exceed the cache age. */
 const usesMax = 3;
 const aboveMax = 126;
 /** Keys migrated to a new policy on every change. */

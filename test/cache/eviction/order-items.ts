@@ -15,7 +15,7 @@ export class TestItems implements ItemAccess {
     return item;
   }
 
-  /** Copies an item to a new place and makes the old one unusable. */
+  /** Relocates an item and invalidates its old handle. */
   move(from: Handle): Handle {
     const to = this.#next++;
     this.#fields.set(to, this.#at(from));

@@ -113,7 +113,7 @@ describe("a large eviction order", () => {
     // Most of the remainder is the shadow caches, whose sample has a fixed size.
     const max = 3 * count + 500_000;
     expect(order.tableBytes).toBeLessThan(max);
-    // A loop that is a little too long, then the latest keys repeatedly.
+    // A loop slightly larger than the cache, then repeated accesses to recent keys.
     const held = new Uint8Array(2 * count + 1).fill(1, 1, count + 1);
     const request = (item: Handle) => {
       if (held[item] === 1) {

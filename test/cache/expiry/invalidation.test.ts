@@ -223,7 +223,7 @@ describe("a namespace configuration", () => {
     primary.store.checkInvariants();
   });
 
-  it("resolves a name to the newer id while both are there", () => {
+  it("resolves a name to the newer id while both exist", () => {
     const primary = shard();
     primary.log(configRecord({ id: 9, name: "n" }));
     expect(primary.store.resolve("n")?.id).toBe(9);

@@ -38,7 +38,7 @@ class World {
 
   row(item: Handle): Row {
     const row = this.rows.get(item);
-    if (row === undefined) throw new Error(`asked for ${item}, which is gone`);
+    if (row === undefined) throw new Error(`item ${item} was removed`);
     return row;
   }
 

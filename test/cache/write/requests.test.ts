@@ -93,7 +93,7 @@ describe("a condition", () => {
   const attempt = (primary: SingleShard, condition: SetCondition) =>
     primary.send(setRequest("k", "new", { condition }));
 
-  it("if-absent and if-present looks at live items only", () => {
+  it("if-absent and if-present consider live items only", () => {
     const primary = shard();
     expect(attempt(primary, { kind: "if-present" })).toMatchObject({ status: "CONDITION_NOT_MET" });
     expect(attempt(primary, { kind: "if-absent" }).kind).toBe("apply");
