@@ -19,7 +19,7 @@ export const samplesByVersion: readonly Samples[] = [
   fourthSamples,
 ];
 
-/** An example by its format and name, and the version that it was written for. */
+/** Looks up a sample by format and name, with the cluster version that introduced it. */
 export function sampleOf(format: string, name: string): { value: unknown; version: number } {
   const index = samplesByVersion.findIndex((samples) => samples[format]?.[name] !== undefined);
   return { value: samplesByVersion[index]?.[format]?.[name], version: index + 1 };

@@ -23,7 +23,7 @@ const methods: readonly CallMethod[] = [
   "invalidate",
 ];
 
-/** Calls whose first request has this number, with the messages that they send. */
+/** A call layer whose first request has this ID, and the messages that it sends. */
 function callsFrom(id: number): { calls: PeerCalls; sent: PeerMessage[] } {
   const sent: PeerMessage[] = [];
   const calls = new PeerCalls({
@@ -44,7 +44,7 @@ function onlyPayload(sent: readonly PeerMessage[]): Uint8Array {
   return message.payload;
 }
 
-/** A request: its ID, method, time and payload. */
+/** A request: its ID, method, remaining time and payload. */
 export const callFormat = {
   encode({ method, id, remaining, payload }: Call): Uint8Array {
     const { calls, sent } = callsFrom(id);
@@ -62,7 +62,7 @@ export const callFormat = {
       });
     }
     calls.receiveCall(peer, bytes);
-    if (heard === undefined) throw new Error("a question that nobody serves");
+    if (heard === undefined) throw new Error("no handler received the request");
     // An empty response contains only the request ID.
     return { ...heard, id: new Reader(onlyPayload(sent)).varint() };
   },
@@ -94,7 +94,7 @@ export const answerFormat = {
       if (outcome.kind === "answered") heard = outcome.answer;
     });
     calls.receiveResponse(peer, bytes);
-    if (heard === undefined) throw new Error("an answer that nobody waits for");
+    if (heard === undefined) throw new Error("no caller received the response");
     return { id, payload: heard };
   },
 };

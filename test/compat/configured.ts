@@ -16,7 +16,7 @@ export type Configured = {
 
 const store = (digit: string): string => digit.repeat(32);
 
-/** The second one is as `npm start` writes it. */
+/** Sample files. The second matches what `npm start` writes. */
 export const nodeFiles: readonly Plain[] = [
   { id: "n1", data: "/srv/n1" },
   {
@@ -55,7 +55,7 @@ export const nodeFiles: readonly Plain[] = [
 
 const voters = `n1=${store("1")}@127.0.0.1:7401,n2=${store("2")}@127.0.0.1:7402`;
 
-/** Command lines of `holdfast` with the flags whose values have a form of their own. */
+/** Command lines of `holdfast` with the flags whose values have a special syntax. */
 export const commandLines: readonly (readonly string[])[] = [
   ["--id", "n1", "--data", "/srv/n1", "--voters", voters, "--lease-ms", "800", "--nodes", "3"],
   ["--id", "n4", "--data", "/srv/n4", "--join", "127.0.0.1:7401", "--http", "none"],

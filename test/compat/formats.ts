@@ -96,7 +96,7 @@ function generated(type: {
   };
 }
 
-/** The fields of a message and of those within it. */
+/** Converts a message and its nested messages to plain objects. */
 function plain(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(plain);
   if (value === null || typeof value !== "object" || value instanceof Uint8Array) return value;
@@ -115,7 +115,7 @@ function withoutBytes(frame: ReplicationFrame): ReplicationFrame {
   return { ...frame, messages };
 }
 
-/** Samples have the items of a scan as a list. */
+/** Converts a scan's items between an ItemRun and the array that samples use. */
 function withItems(frame: ReplicationFrame, as: (items: ItemRun) => unknown): ReplicationFrame {
   const messages = frame.messages.map((one) =>
     one.kind === "chunk" || one.kind === "changes"
@@ -130,7 +130,7 @@ const replication: Format = {
   decode: (bytes) => withItems(withoutBytes(decodeFrame(bytes)), (items) => [...items]),
 };
 
-/** The tables of a shard: `encode` makes them by applying records, or hands out what was read. */
+/** A shard's tables. `encode` builds them by applying records, or re-exports decoded bytes. */
 const tables: Format = {
   encode: (
     { records, read }: { records?: readonly [number, number, never][]; read?: Uint8Array },
@@ -165,7 +165,7 @@ const sessionToken: Format = {
   },
 };
 
-/** Every format by its name in the files of bytes. */
+/** Every format by its name in the fixture files. */
 export const formats: Readonly<Record<string, Format>> = {
   command: { encode: encodeLoggedCommand, decode: decodeLoggedCommand },
   result: { encode: encodeCommandResult, decode: decodeCommandResult },

@@ -81,7 +81,7 @@ describe.each(Object.entries(invalidTags))("with %s tags from an older primary",
     expect(reports).toEqual([[5, 3]]);
   });
 
-  it("count as absent in the answers of a rewind", () => {
+  it("count as absent in a rewind response", () => {
     const answers = [invalid, valid].map((item) => ({ ...copy, ...item }));
     const { message, reports } = received({ kind: "rewind-answer", offset: 0, at: 10, answers });
     expect(message).toMatchObject({ answers: [undefined, valid] });

@@ -3,7 +3,7 @@ import { join } from "node:path";
 
 export const acceptingRelease = "eb62119690013b99c00726c48c058c264b4aa59e";
 
-/** Data directories whose checkpoints contain these items, beside those of kept-items.ts. */
+/** Data directories whose checkpoints contain these items, and those of checkpoint-items.ts. */
 export const invalidItemsFile = join(import.meta.dirname, "eb62119", "invalid-items.br");
 
 /** The tags by key. */

@@ -7,7 +7,7 @@ const names = Array.from({ length: 300 }, (_, at) => `item-${at}`);
 /** Old items are trusted, since the test may run at any later time. */
 const policy = { max_bytes: "8mb", trusted_outage: "none", eviction: "none" };
 
-/** What {@link readBack} finds after {@link fill}. */
+/** The expected result of {@link readBack} after {@link fill}. */
 export const filled = {
   items: names.map((name, at) => (at % 10 === 0 ? undefined : `value of ${name}`)),
   large: 100_000,

@@ -8,7 +8,7 @@ import { limits } from "../../src/model/limits.js";
 import { expectationOf } from "../../src/model/shard-map.js";
 import { registerOf, threeNodes } from "../control/machine.js";
 
-/** The hash of the state at its end. */
+/** The state hash after the last entry. */
 export function hashOfLongLog(): number {
   const machine = threeNodes(2).serve(0, "n1", "n2").serve(1, "n3");
   let { state, index } = machine;

@@ -53,7 +53,7 @@ for (const seed of seeds) {
   }
 }
 
-/** Commands that no random log has, since they are refused. */
+/** Rejected commands that the random logs do not cover. */
 const machine = begun();
 const config = defaultNamespaceConfig;
 const refused: Command[] = [

@@ -44,7 +44,7 @@ async function live(cluster: MixedCluster, build: string): Promise<void> {
   await admin.setNodeState({ node: "n2", state: "DRAINING", reason: "to have drained one" });
   await admin.setNodeState({ node: "n2", state: "ACTIVE", reason: "enough" });
   await cluster.untilWhole();
-  // Its unreplicated writes are lost, or may be.
+  // The crash may lose n3's unreplicated writes.
   const writing = writeOn(client);
   await cluster.crash("n3");
   await writing;
@@ -87,7 +87,7 @@ async function leaveItems(build: string): Promise<void> {
   const directory = mkdtempSync(join(tmpdir(), "holdfast-items-"));
   try {
     await using cluster = await MixedCluster.start({ build, shards, hasRedis: true });
-    await cluster.until("speaks the newest version", ({ version }) => {
+    await cluster.until("has the newest version", ({ version }) => {
       return version === Number(clusterVersion);
     });
     await cluster.untilWhole();

@@ -5,7 +5,7 @@ import { join } from "node:path";
 
 export type Release = {
   readonly commit: string;
-  /** The versions that its clusters support. */
+  /** The newest cluster version that it supports. */
   readonly clusterVersion: number;
 };
 

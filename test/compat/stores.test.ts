@@ -46,12 +46,12 @@ async function stateIn(
 for (const release of releases) {
   describe(`stores of release ${release.commit.slice(0, 7)}`, () => {
     const facts: StoredFacts = JSON.parse(leftBy(release, "known.json"));
-    const furnish = (folder: string) =>
+    const populate = (folder: string) =>
       unpack(readFileSync(join(folderOf(release), "stores.br")), folder);
     let folder = "";
     beforeAll(() => {
       folder = mkdtempSync(join(tmpdir(), "holdfast-stores-"));
-      furnish(folder);
+      populate(folder);
     });
     afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
@@ -77,7 +77,7 @@ for (const release of releases) {
     });
 
     it("can start a cluster on the current code", async () => {
-      await using cluster = await MixedCluster.start({ build: home, shards: 1, furnish });
+      await using cluster = await MixedCluster.start({ build: home, shards: 1, populate });
       await cluster.untilWhole();
       const { admin } = cluster.client;
       const namespaces = await admin.namespaces();
@@ -101,7 +101,7 @@ for (const release of releases) {
     if (release.clusterVersion === 1) return;
     it("contain checkpointed items of every type", async () => {
       const bytes = readFileSync(join(folderOf(release), "items.br"));
-      const options = { build: home, shards: 1, furnish: (at: string) => unpack(bytes, at) };
+      const options = { build: home, shards: 1, populate: (at: string) => unpack(bytes, at) };
       await using cluster = await MixedCluster.start({ ...options, hasRedis: true });
       await cluster.untilWhole();
       expect(await readBack(cluster.client, cluster.redisPort)).toEqual(filled);
@@ -113,17 +113,17 @@ for (const release of releases.filter(({ clusterVersion }) => clusterVersion >= 
   describe(`release ${release.commit.slice(0, 7)}`, () => {
     const pathOf = (name: string) => join(folderOf(release), name);
     const startFrom = (name: string) => {
-      const furnish = (folder: string) => unpack(readFileSync(pathOf(name)), folder);
-      return MixedCluster.start({ build: home, shards: 1, furnish, hasRedis: true });
+      const populate = (folder: string) => unpack(readFileSync(pathOf(name)), folder);
+      return MixedCluster.start({ build: home, shards: 1, populate, hasRedis: true });
     };
 
-    it("left journals that restore a durable namespace after a crash", async () => {
+    it("wrote journals that restore a durable namespace after a crash", async () => {
       await using cluster = await startFrom("journals.br");
       await cluster.untilWhole();
       expect(await eventually(() => readQueue(cluster.redisPort))).toEqual(queueContents);
     });
 
-    it("left a policy that still applies, and a link that resumes without a gap", async () => {
+    it("wrote a policy that still applies, and a link that resumes without a gap", async () => {
       await using source = await startFrom("linked.br");
       await using target = await startOneNode();
       await source.untilWhole();
@@ -157,11 +157,11 @@ for (const release of releases.filter(({ clusterVersion }) => clusterVersion >= 
 }
 
 it("checkpoints with invalid items lose only those, and report them", async () => {
-  const furnish = (folder: string) => unpack(readFileSync(invalidItemsFile), folder);
+  const populate = (folder: string) => unpack(readFileSync(invalidItemsFile), folder);
   await using cluster = await MixedCluster.start({
     build: home,
     shards: 1,
-    furnish,
+    populate,
     hasRedis: true,
   });
   const { nodes } = await cluster.untilWhole();

@@ -1,4 +1,4 @@
-// Data directories that a release left, in one compressed file.
+// A release's data directories, packed into one compressed file.
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { deserialize, serialize } from "node:v8";
@@ -11,7 +11,7 @@ export type StoredFacts = {
   readonly index: number;
   readonly stateHash: string;
   readonly namespaces: readonly NamespaceView[];
-  /** First slots of all shards, in the order of their numbers. */
+  /** Each shard's first slot, in shard ID order. */
   readonly slots: readonly number[];
   readonly operations: readonly OperationView[];
   readonly history: readonly HistoryView[];

@@ -56,7 +56,7 @@ function takesAllOf(line: string, old: readonly string[], now: readonly string[]
   });
 }
 
-/** A parameter, option, argument or flag that must be given, and what it belongs to. */
+/** Match a required parameter, option, argument or flag (`what`) and its owner (`of`). */
 const demands = [
   /^(?<what>(?<of>.+)\(\d+\))(?::|\.)/,
   /^(?<what>(?<of>.+\(\d+\??\)|\w+Options)\.\w+):/,

@@ -22,7 +22,7 @@ function indexes(stored: StoredLog): number[] {
   return stored.entries.map((one) => one.index);
 }
 
-/** Writes batches, lets them become durable, and returns what a new process finds. */
+/** Writes batches, lets them become durable, and returns the contents after reopening. */
 async function storedAfter(harness: LogStoreHarness, batches: readonly StoreBatch[]) {
   const { store } = await harness.open();
   const outcomes: (StoreError | undefined)[] = [];
@@ -126,7 +126,7 @@ export function describeLogStore(name: string, make: () => Promise<LogStoreHarne
       expect(order).toEqual(Array.from({ length: 20 }, (_, i) => i + 1));
     });
 
-    it("does not hold on to the buffers of a batch that is done", async () => {
+    it("does not retain the buffers of a completed batch", async () => {
       await using harness = await make();
       const value = bytes(1, 2, 3);
       const { store } = await harness.open();
@@ -137,7 +137,7 @@ export function describeLogStore(name: string, make: () => Promise<LogStoreHarne
       expect(stored.entries).toEqual([entry(1, 1, 2, 3)]);
     });
 
-    it("stores a large snapshot whole", async () => {
+    it("stores a large snapshot intact", async () => {
       await using harness = await make();
       const snapshot = new Uint8Array(5 * 1024 * 1024).map((_, i) => i % 251);
       const stored = await storedAfter(harness, [{ snapshot, entries: [] }]);

@@ -12,7 +12,7 @@ import { openBrowser } from "./browser.js";
 const file = join(home, "docs/console.png");
 const { values } = parseArgs({ options: { "base-port": { type: "string", default: "9601" } } });
 const basePort = Number(values["base-port"]);
-/** Where a local cluster has its nodes' HTTP ports, after the base port. */
+/** The offset of the nodes' HTTP ports from the base port. */
 const httpOffset = 100;
 const callers = 8;
 /** Seconds of load before the kill, so that the charts have something to show. */
@@ -35,9 +35,9 @@ const page = await browser.newPage({
 });
 await page.goto(`http://127.0.0.1:${basePort + httpOffset}/#cluster`);
 await delay(warmUpSeconds * 1000);
-// In the middle of a slot of the charts: at its beginning they have no new values yet.
+// Wait for the middle of a chart interval, since its start has no data yet.
 await delay((1.5 * slotMs - (Date.now() % slotMs)) % slotMs);
-// Neither the node of the page nor the leader: the usual case is the loss of one node among many.
+// Kill neither the leader nor the node that serves the page, as in a typical failure.
 const { leader } = await cluster.client.admin.status();
 cluster.program(leader === "n2" ? "n3" : "n2").kill();
 const killedAt = performance.now();

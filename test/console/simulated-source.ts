@@ -42,7 +42,7 @@ export class SimulatedSource implements ConsoleSource {
   readonly shards: ShardView[];
   problems: readonly string[] = [];
   #listeners = new Set<() => void>();
-  /** The response to actions. */
+  /** The error that actions fail with, if any. */
   refusal: CacheError | undefined;
 
   constructor(nodes: number, shards: number) {

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { cachectlJson } from "../../cli/run-cachectl.js";
 import { FakeCluster } from "../../sdk/fake-cluster.js";
 
-/** In this order; TRACE stands for a file of keys. */
+/** Run in this order. TRACE is replaced by the path of a trace file. */
 const commands = [
   "status",
   "node list",

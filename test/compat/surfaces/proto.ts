@@ -1,4 +1,4 @@
-// The APIs of proto/ as other programs have compiled them: fields with their numbers and types,
+// The APIs of proto/ as generated clients depend on them: fields with their numbers and types,
 // values of enums, and methods.
 import { readdirSync } from "node:fs";
 import { join } from "node:path";

@@ -1,6 +1,5 @@
-// The client library as the compiler sees it from outside: one line for each thing that a program
-// can name, with its type. Alternatives of a type are lines of their own, so that a wider type only
-// adds lines.
+// The SDK's public API as the compiler sees it: one line per name, with its type. Each union member
+// has its own line, so that widening a type only adds lines.
 import { join } from "node:path";
 import ts from "typescript";
 
@@ -66,7 +65,7 @@ class Surface {
     return files.some((file) => file.startsWith(this.#own));
   }
 
-  /** Remembers a type of this project, to be described once. */
+  /** Queues a type of this project, to be described once. */
   #meet(alias: ts.Symbol): void {
     const symbol = this.#original(alias);
     if (
@@ -188,7 +187,7 @@ function isNameless(type: ts.Type): boolean {
   return type.getSymbol()?.name === "__type" && type.getCallSignatures().length === 0;
 }
 
-/** To the compiler it is the union of true and false. */
+/** Needed because the compiler represents boolean as a union of true and false. */
 function isBoolean(type: ts.Type): boolean {
   return (type.flags & ts.TypeFlags.Boolean) !== 0;
 }

@@ -1,5 +1,5 @@
-// A cluster whose nodes run different releases on their own data directories, each replaced by
-// another release at any time.
+// A cluster whose nodes run different releases on their own data directories. Any node can be
+// switched to another release.
 
 import { cpSync } from "node:fs";
 import { CacheClient, type ClusterStatus } from "../../../src/sdk/index.js";
@@ -8,7 +8,7 @@ import { ClusterLauncher } from "../../support/cluster-launcher.js";
 import { optimizeLate } from "../../support/node-options.js";
 import { PortBlock } from "../../support/port-block.js";
 
-/** For nodes whose items matter. */
+/** The shutdown timeout, long enough to write a checkpoint. */
 const pauseMsMax = 60_000;
 const nodes = 3;
 /** A long lease, so that the result does not depend on the machine's speed. */
@@ -20,16 +20,16 @@ export type MixedClusterOptions = {
   readonly build: string;
   /** The shard count of a new cluster. */
   readonly shards: number;
-  /** Puts data directories n1, n2 and n3 into a folder. Default: the cluster is a new one. */
-  readonly furnish?: (folder: string) => void;
-  /** Whether clients of Redis are served, too. The first release cannot. Default false. */
+  /** Writes the data directories n1, n2 and n3 into a folder. By default the cluster is new. */
+  readonly populate?: (folder: string) => void;
+  /** Whether to open Redis listeners, which the first release lacks. Default: false. */
   readonly hasRedis?: boolean;
 };
 
 /** Three nodes, and a client of this checkout that administers them. */
 export class MixedCluster implements AsyncDisposable {
   readonly endpoints: readonly string[];
-  /** Where the first node serves clients of Redis, if it does. */
+  /** The first node's Redis port, if `hasRedis` is set. */
   readonly redisPort: number;
   #client: CacheClient;
   readonly #launcher: ClusterLauncher;
@@ -54,12 +54,12 @@ export class MixedCluster implements AsyncDisposable {
     this.#client = client;
   }
 
-  /** Makes the data directories and starts all nodes. */
+  /** Creates the data directories and starts all nodes. */
   static async start(options: MixedClusterOptions): Promise<MixedCluster> {
-    const { build, shards, furnish, hasRedis = false } = options;
+    const { build, shards, populate, hasRedis = false } = options;
     const ports = await PortBlock.reserve(nodes);
     const launcher = new ClusterLauncher({ nodes, basePort: ports.base, build, isRelease: true });
-    furnish?.(launcher.data);
+    populate?.(launcher.data);
     await launcher.configure((_, at) => {
       const redisProxy = hasRedis ? `127.0.0.1:${ports.base + 150 + at}` : undefined;
       return { shards, leaseMs, redisProxy };
@@ -69,7 +69,7 @@ export class MixedCluster implements AsyncDisposable {
     return new MixedCluster(launcher, ports);
   }
 
-  /** Ends a node as operators do and starts it again as another release. */
+  /** Stops a node gracefully and restarts it with another build. */
   async replace(node: string, build: string, flags: readonly string[] = []): Promise<void> {
     const program = this.#launcher.program(node);
     program.terminate();
@@ -86,13 +86,15 @@ export class MixedCluster implements AsyncDisposable {
     await this.until("serves without it", ({ shards }) => shards.serving === shards.total);
   }
 
-  /** Starts a node that has ended. */
+  /** Restarts a stopped node. */
   async revive(node: string, build: string): Promise<void> {
     this.#launcher.program(node).start(build);
     await this.untilWhole();
   }
 
-  /** Waits until every process is a member, every shard has its copies, and nothing moves. */
+  /**
+   * Waits until every process is a member, every shard is fully replicated, and no move is running.
+   */
   untilWhole(): Promise<ClusterStatus> {
     return untilHealthy(this.client, this.#launcher.programs);
   }

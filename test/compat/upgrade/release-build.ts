@@ -24,7 +24,7 @@ export function buildOf(commit: string): string {
   try {
     const archive = run("git", ["archive", commit, ...parts], home);
     run("tar", ["-x"], begun, archive);
-    // Neither its compiler nor its tests are needed, and no package of it has an install script.
+    // Dev dependencies are not needed, and no dependency has an install script.
     const only = ["--omit=dev", "--ignore-scripts", "--prefer-offline", "--no-audit", "--no-fund"];
     run("npm", ["ci", ...only], begun);
     compile(begun);

@@ -43,7 +43,7 @@ class Report {
     if (failure !== undefined) throw failure;
   }
 
-  /** Adds what clients noticed. */
+  /** Adds the errors and losses that a load detected. */
   take({ errors, lost }: VerifyingLoad): void {
     this.errors.push(...errors);
     this.lost.push(...lost);
@@ -154,7 +154,7 @@ async function runWithInvalidItem(report: Report): Promise<void> {
 
 async function main(): Promise<void> {
   for (const signal of ["SIGINT", "SIGTERM"] as const) {
-    // The nodes notice that their parent is gone; directories are removed on the way out.
+    // The nodes exit with their parent, and exit handlers remove the directories.
     process.once(signal, () => process.exit(signal === "SIGINT" ? 130 : 143));
   }
   const { values } = parseArgs({ options: { json: { type: "boolean", default: false } } });

@@ -9,9 +9,9 @@ type Items = Library.NamespaceClient<string>;
 
 const workers = 4;
 const keysPerWorker = 25;
-/** Milliseconds between two rounds of a worker: the load leaves room on a small machine. */
+/** The pause between a worker's rounds, so that the load does not saturate a small machine. */
 const pauseMs = 20;
-/** No verdict may depend on how busy the machine is. */
+/** Generous, so that results do not depend on the machine's load. */
 const timeoutMs = 30_000;
 const findingsMax = 20;
 
@@ -30,7 +30,7 @@ export class VerifyingLoad {
   /** Errors that the client did not recover from, and reads that contradict an acknowledgement. */
   readonly errors: string[] = [];
   readonly lost: string[] = [];
-  /** How many operations were done. */
+  /** The number of operations attempted. */
   operations = 0;
   readonly #name: string;
   readonly #client: Library.CacheClient;
@@ -47,7 +47,7 @@ export class VerifyingLoad {
     this.#client = client;
   }
 
-  /** Connects and begins. */
+  /** Connects and starts the workers. */
   static async start(name: string, sdk: Sdk, endpoints: readonly string[]): Promise<VerifyingLoad> {
     const near = { maxBytes: "8mb", namespaces: ["catalogue"] };
     const load = new VerifyingLoad(name, sdk, await sdk.connect({ endpoints, timeoutMs, near }));
@@ -56,13 +56,13 @@ export class VerifyingLoad {
     return load;
   }
 
-  /** Whether an acknowledged note must be there: not while the process that has it is killed. */
+  /** Whether acknowledged writes to `notes` must survive. Turned off while a node is killed. */
   set keepsNotes(keeps: boolean) {
     this.#keepsNotes = keeps;
     this.#notes.clear();
   }
 
-  /** Ends the load and reads everything once more. */
+  /** Stops the load and verifies all acknowledged writes. */
   async stop(): Promise<void> {
     this.#isStopping = true;
     await this.#running;
@@ -98,7 +98,7 @@ export class VerifyingLoad {
 
   async #write(namespace: "ledger" | "notes", key: string, value: string): Promise<void> {
     const records = namespace === "ledger" ? this.#ledger : this.#notes;
-    // Until it is acknowledged, both the old value and the new one are right.
+    // Until it is acknowledged, both the old value and the new one are valid.
     records.delete(key);
     const done = await this.#try("set", () => this.#items(namespace).set(key, value));
     if (done === undefined || (namespace === "notes" && !this.#keepsNotes)) return;
@@ -114,7 +114,7 @@ export class VerifyingLoad {
     }
   }
 
-  /** Invalidated items are gone. */
+  /** Checks that a tag invalidation removes its item. */
   async #invalidate(ledger: Items, key: string): Promise<void> {
     const tagged = `${key}-tagged`;
     await this.#try("set", () => ledger.set(tagged, "old", { tags: [key] }));
@@ -129,7 +129,7 @@ export class VerifyingLoad {
     const answer = await this.#try("get", async () => ({
       value: await this.#items(namespace).get(key),
     }));
-    // It may have been forgotten meanwhile.
+    // The expectation may have been cleared during the read.
     if (answer === undefined || answer.value === value || records.get(key) !== value) return;
     this.#note(this.lost, `${namespace} ${key} holds ${answer.value}, acknowledged was ${value}`);
   }

@@ -146,7 +146,7 @@ describe("Register", () => {
     expect(machine.state.nodes.get("n3" as never)?.state).toBe("GONE");
   });
 
-  it("notes whether it came with the same data directory, as earlier releases do", () => {
+  it("records whether the node kept its data directory, as earlier releases do", () => {
     const machine = threeNodes();
     machine.register("n1", { storeId: "disk-n1" });
     expect(machine.state.nodes.get("n1" as never)?.provesPredecessorDead).toBe(true);
@@ -154,7 +154,7 @@ describe("Register", () => {
     expect(machine.state.nodes.get("n1" as never)?.provesPredecessorDead).toBe(false);
   });
 
-  it("notes nothing when its sender did not know the predecessor, as earlier releases do", () => {
+  it("records no proof if the sender did not know the predecessor, as earlier releases do", () => {
     const machine = threeNodes();
     const successor = machine.register("n1");
     machine.register("n1", { bootId: "late" }, successor.incarnation - 1);

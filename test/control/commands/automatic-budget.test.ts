@@ -6,7 +6,9 @@ import {
 } from "../../../src/model/namespace-config.js";
 import { gib, type Machine, mib, threeNodes } from "../machine.js";
 
-/** The first namespace's budget for this much memory, with two replicas and the usual reserves. */
+/**
+ * The default namespace's budget for this much memory, with two replicas and the usual reserves.
+ */
 const budgetFor = (memory: number) => Math.floor((memory * 0.9) / (2 * 1.12) / mib) * mib;
 
 const raise = (to: number) => ({ kind: "raise-version", to, reason: "test" }) as const;

@@ -243,7 +243,7 @@ class Resolver {
     }
   }
 
-  /** To the next version, or once more to the newest. */
+  /** Raises to the next version, or repeats the newest. */
   #raiseVersion(): Command {
     const to = Math.min(this.#state.clusterVersion + 1, spokenVersions.newest);
     return { kind: "raise-version", to, reason: "random" };

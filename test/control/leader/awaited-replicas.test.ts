@@ -115,7 +115,7 @@ describe("the replicas of a gracefully stopped node", () => {
   it("are rebuilt immediately if writes would be refused without them", () => {
     const world = servingCluster();
     const config = world.state.namespaces.get("default")?.config;
-    if (config === undefined) throw new Error("there is no first namespace");
+    if (config === undefined) throw new Error("no default namespace");
     const stricter = { ...config, minInSync: 2 };
     const set = { kind: "set-namespace", name: "default", config: stricter } as const;
     expect(world.commit({ ...set, expectVersion: undefined }).ok).toBe(true);

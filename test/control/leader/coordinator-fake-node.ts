@@ -1,5 +1,5 @@
 // A node as the coordinator sees it: the real lease holder and takeover waits, and just enough of a
-// replica to answer position queries, release and forget replicas.
+// replica to answer position queries, release shards and drop replicas.
 import { Random } from "../../../src/base/random.js";
 import type { Instant } from "../../../src/base/time.js";
 import type { Register } from "../../../src/control/commands/command.js";
@@ -35,13 +35,12 @@ export class FakeNode {
   holder: LeaseHolder;
   readonly waits = new TakeoverWaits(defaultSettings);
   readonly origins = new Origins(new Random(1));
-  /** The process runs. */
   alive = true;
   /** Whether its heartbeats are sent, and whether the leader's messages arrive. */
   speaks = true;
   hears = true;
   answersPositions = true;
-  /** The last epoch of its replicas' lineages, where it is not the present one. */
+  /** Overrides the tail epoch that its replicas report. Default: the shard's current epoch. */
   tailEpoch: Epoch | undefined;
   releases = true;
   leaving = false;

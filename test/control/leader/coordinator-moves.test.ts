@@ -85,7 +85,7 @@ describe("move pacing", () => {
       const shard = world.state.shards.find(
         (one) => one.primary?.node === from && replicasOf(one).every(({ node }) => node !== to),
       );
-      if (shard === undefined) throw new Error(`${from} leads nothing that ${to} has no copy of`);
+      if (shard === undefined) throw new Error(`${from} has no primary that could move to ${to}`);
       return { shard: shard.id, from: world.member(from), to: world.member(to) };
     };
     for (const item of [moved("n1", "n2"), moved("n3", "n4"), moved("n5", "n6")]) {

@@ -291,7 +291,7 @@ describe("replicas that are reachable only indirectly", () => {
     const { world, from } = partitionedFromHome("n3", { regionPatienceMs: 30_000 });
     world.reaches = (node, other) => node === other;
     world.run(6000);
-    // It has no replica.
+    // The restarted process has no replicas.
     world.node("n2").alive = false;
     world.start("n2");
     world.node("n2").speaks = true;

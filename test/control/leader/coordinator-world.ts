@@ -66,17 +66,17 @@ export class World {
   readonly successors: NodeId[] = [];
   /** Which nodes vote, the leader first. */
   voters: readonly string[] = [];
-  /** While set, proposals and rounds of the leader wait here instead of ending at once. */
+  /** While set, the leader's proposals and ReadIndex rounds are queued instead of completing. */
   holdProposals = false;
   holdReads = false;
   heldProposals: { readonly token: number; readonly command: Command }[] = [];
   heldReads: number[] = [];
-  /** Whether a message of the leader is lost. */
+  /** Whether a message from the leader is lost. */
   loses: (to: NodeId, message: LeaseMessage) => boolean = () => false;
   /** Whether a node's response arrives a step later. */
   isLate: () => boolean = () => false;
   #late: (() => void)[] = [];
-  /** Whether a node reaches another one, which the leader may not; by default none does. */
+  /** Whether one node reaches another, for indirect probes. By default, if both can send. */
   reaches: (node: FakeNode, other: FakeNode) => boolean = (node, other) =>
     node === other || (node.speaks && other.speaks);
   /** Whether replicas catch up automatically. */
@@ -117,7 +117,7 @@ export class World {
     return world;
   }
 
-  /** Starts a process of a node; a node that was there before is restarted. */
+  /** Starts a node, or restarts it if it already exists. */
   start(name: string, storeId = `store-${name}`, sealed?: SealedReplicas): FakeNode {
     const id = nodeId(name);
     const node = new FakeNode({

@@ -76,7 +76,7 @@ describe("initial placement", () => {
     world.lead();
     world.run(3000);
     const config = world.state.namespaces.get("default")?.config;
-    if (config === undefined) throw new Error("there is a first namespace");
+    if (config === undefined) throw new Error("no default namespace");
     const chosen = { ...config, maxBytes: 20 * 2 ** 20 };
     world.commit({
       kind: "set-namespace",
@@ -120,7 +120,7 @@ describe("a restart of all processes", () => {
 });
 
 describe("a shard whose replicas are all down", () => {
-  it("starts empty once their leases are over when none of them can come back", () => {
+  it("starts empty after their leases expire if none of them can return", () => {
     const world = World.serving({ shards: 6, settings: { copies: 1 } });
     const lost = world.state.shards.filter((one) => one.primary?.node === "n1").length;
     const from = world.now;
@@ -159,7 +159,7 @@ describe("a shard whose replicas are all down", () => {
 });
 
 describe("a fenced node that comes back", () => {
-  it("is unfenced by an entry of its own, and a shard still listed with it gets a new epoch", () => {
+  it("is unfenced by a separate entry, and its remaining primaries get a new epoch", () => {
     const world = World.serving({ shards: 6, settings: { copies: 1 } });
     world.node("n1").speaks = false;
     world.run(1500);
@@ -227,7 +227,7 @@ describe("a namespace change", () => {
   };
   const effective = (world: World) => world.state.namespaces.get("default")?.effectiveVersion;
 
-  it("is in effect when every primary reported it at its present epoch", () => {
+  it("is in effect when every primary reported it at its current epoch", () => {
     const world = World.serving();
     world.node("n1").namespacesVersion = 1;
     const version = change(world);
@@ -239,7 +239,7 @@ describe("a namespace change", () => {
     expect(world.commands("effective").at(-1)?.items).toHaveLength(1);
   });
 
-  it("counts only what a primary reported at its present epoch ⚑", () => {
+  it("counts only what a primary reported at its current epoch ⚑", () => {
     const world = World.serving({ shards: 6 });
     const [mine, other] = [world.node("n1"), world.node("n2")];
     other.namespacesVersion = 1;
