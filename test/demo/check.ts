@@ -1,5 +1,5 @@
 // `npm run check:demos`: runs every demo of package.json briefly, and exits with 0 when all are
-// correct. Speed targets are not judged, since short concurrent runs measure nothing.
+// correct. Speed targets are ignored, since short concurrent runs measure nothing.
 
 import { spawn } from "node:child_process";
 import { once } from "node:events";
@@ -71,7 +71,8 @@ await Promise.all(
     }
   }),
 );
-// The other demo may have starved it. Wrong data gets no second run.
+// Retry disrupted demos alone, since the other demo may have starved them. Incorrect results are
+// never retried.
 for (const name of disrupted) {
   console.log(`needed a second run: ${name}`);
   const code = await run(name, scripts[name] ?? "", shortRuns[name] ?? []);

@@ -62,7 +62,7 @@ runMain("demo:memory", async () => {
     return 1 - misses / reads;
   }
 
-  /** Milliseconds of CPU time that each node takes meanwhile. */
+  /** The CPU milliseconds that each node uses during `work`. */
   async function costOf(work: () => Promise<unknown>): Promise<number[]> {
     const used = () =>
       ["n1", "n2", "n3"].map((id) => processorUsOfThreads(cluster.program(id).pid ?? 0));
@@ -99,7 +99,7 @@ runMain("demo:memory", async () => {
 
   const doubled = report.namespaces.find(({ namespace }) => namespace === "users")?.curve[3];
   await admin.memory.move({ from: "pages", to: "users", bytes: 2 ** 19 - steppedBytes }, patient);
-  // From empty again, as the curve was measured.
+  // Start from empty, as when the curve was measured.
   await admin.flushNamespace("users", patient);
   const realHitRatio = await traffic(readCount);
   console.log(

@@ -32,10 +32,10 @@ const writtenEvery = 8;
 /** Milliseconds between operations of one shard. */
 const writePauseMs = 5;
 const readPauseMs = 50;
-/** Milliseconds between reads of items that were there before. */
+/** Milliseconds between reads of preloaded items. */
 const itemReadPauseMs = 3;
 const pauseMs = 2000;
-/** Load before anything is measured: processes that were just started still compile their code. */
+/** Unmeasured warm-up time for JIT compilation. */
 const warmUpMs = 10_000;
 const stepMsMax = 120_000;
 /** Read-only items, which would reveal a replica that started empty. */
@@ -44,7 +44,7 @@ const itemCount = 5000;
 const hotEvery = 4;
 const hotItem = "item-0";
 
-/** Reads keys that are all there, and counts those that are not found. */
+/** Reads preloaded keys and tracks the hit ratio. */
 class HitMeter {
   readonly #cache;
   readonly #stop = new AbortController();

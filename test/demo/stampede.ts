@@ -1,7 +1,6 @@
-// `npm run demo:stampede`: 10,000 callers in 8 processes miss one key at the same moment. How often
-// is the database read, and does anybody see an old row? Also while the key's primary is killed,
-// and while the row changes and its key is invalidated; beside the same storms on Redis without a
-// lock.
+// `npm run demo:stampede`: 10,000 callers in 8 processes miss one key simultaneously. Counts
+// database loads and stale reads, also while the key's primary is killed and while the row is
+// updated and invalidated. Redis without a lock is the baseline.
 
 import { Redis } from "ioredis";
 import { slotOf } from "../../src/model/slot.js";
@@ -38,7 +37,7 @@ async function runStorm(fleet: LoaderFleet, prefix: string, callers: number, old
 
 /** The result of a stampede during which the row changed. */
 type Changed = StormReport & {
-  /** Whether the cache holds the old row after all is over. */
+  /** Whether the cache holds the old row at the end. */
   readonly staleAfterwards: boolean;
 };
 
@@ -47,7 +46,7 @@ function printReport(name: string, report: StormReport): void {
   say(`${name}: ${loads} loads, ${errors} errors, ${stale} stale, p99 ${p99Ms} ms`);
 }
 
-/** Changes the row while it is loaded, and invalidates its key, before the load is over. */
+/** Updates the row and invalidates its key while the load is in progress. */
 async function changedStorm(
   fleet: LoaderFleet,
   prefix: string,

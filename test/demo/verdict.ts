@@ -17,7 +17,7 @@ export type Findings = {
   readonly meetsTargets?: boolean;
 };
 
-/** The worst finding decides. */
+/** Returns the exit code and message of the most severe finding. */
 export function verdictOf({ isCorrect, isDisrupted = false, meetsTargets = true }: Findings): {
   readonly code: number;
   readonly text: string;
@@ -28,7 +28,7 @@ export function verdictOf({ isCorrect, isDisrupted = false, meetsTargets = true 
   return { code: exitCodes.ok, text: "all targets are met\n" };
 }
 
-/** @param code null = it was killed */
+/** @param code null if the demo was killed */
 export function passes(code: number | null, { maySkip }: { readonly maySkip: boolean }): boolean {
   if (code === exitCodes.skipped) return maySkip;
   return code === exitCodes.ok || code === exitCodes.missedTarget;

@@ -1,5 +1,5 @@
-// An application that reads and writes until SIGTERM, and then prints what went wrong. The key
-// `kept` is written by the first such application, and must be there for all later ones.
+// An application that reads and writes until SIGTERM, and then prints its errors. The key `kept` is
+// written by the first such application, and must still exist for all later ones.
 import { connect } from "/opt/holdfast/dist/src/sdk/index.js";
 
 const [endpoints, mode] = process.argv.slice(2);
@@ -43,6 +43,6 @@ process.stdout.write("working\n");
 await Promise.all([0, 1, 2, 3].map(work));
 await cache.close();
 process.stdout.write(`${JSON.stringify({ operations, errors, foundKept: kept !== undefined })}\n`);
-// grpc-js cannot take back a connection that it has begun to an address that is gone: that would
-// keep the process for two minutes.
+// grpc-js cannot cancel a connection attempt to an unreachable address, which would keep the
+// process alive for two minutes.
 process.exit(0);

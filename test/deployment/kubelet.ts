@@ -62,7 +62,7 @@ export class Kubelet implements AsyncDisposable {
     return this.#exec(need(this.#controller(), "controller"), command).end();
   }
 
-  /** The pod's machine loses its power. */
+  /** Simulates a power failure of the pod's machine. */
   async crash(name: string): Promise<void> {
     const pod = need(this.#pods.get(name), name);
     pod.hasCrashed = true;
@@ -177,7 +177,7 @@ export class Kubelet implements AsyncDisposable {
     }
   }
 
-  /** Ends a pod: first its preStop, then SIGTERM. */
+  /** Terminates a pod: first its preStop hook, then SIGTERM. */
   async #terminate(pod: Pod): Promise<void> {
     const program = need(pod.program, "container");
     const startedAt = performance.now();
@@ -252,7 +252,7 @@ function ask(pod: Pod, { path = "/", port, scheme }: HTTPGetAction): Promise<str
   });
 }
 
-/** A volume with these files, as the user of the pods may read them. */
+/** Creates a volume with these files, readable by the pods' user. */
 export function secretFolder(folder: string, files: readonly string[]): string {
   mkdirSync(folder, { recursive: true });
   for (const file of files) {

@@ -139,7 +139,7 @@ export class Machine {
     return machine;
   }
 
-  /** Runs a command there as the user of the image. */
+  /** Runs a command on the machine as the image's user. */
   run(
     argv: readonly string[],
     env: Readonly<Record<string, string>>,
@@ -159,7 +159,7 @@ export class Machine {
     });
   }
 
-  /** Its processes must have ended before. */
+  /** All its processes must have exited first. */
   stop(): void {
     this.#lan.forget(this);
     this.#holder.kill("SIGKILL");

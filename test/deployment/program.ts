@@ -3,7 +3,7 @@ import type { ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import type { Machine } from "./machine.js";
 
-/** A check that fails leaves no process behind. */
+/** Killed on exit, so that a failed check leaves no process behind. */
 const running = new Set<Program>();
 process.on("exit", () => {
   for (const program of running) void program.kill();

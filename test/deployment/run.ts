@@ -1,8 +1,8 @@
 // `npm run check:deployment -- [kubernetes] [helm] [compose] [systemd] [--lease-ms N]`: runs the
-// commands of ops/ on machines of their own, as Kubernetes, Docker Compose
-// and systemd would. Nodes start in reverse order, are updated one by one under new addresses
-// while an application works, and then all stop and start again. The chart's cluster also grows
-// and shrinks (scaling.ts). Needs root; the first two parts also need Helm and KUBERNETES_BIN.
+// commands of ops/ on separate test machines, as Kubernetes, Docker Compose and systemd would.
+// Nodes start in reverse order, are updated one by one under new addresses while an application
+// runs, and then all stop and start again. The chart's cluster also grows and shrinks (scaling.ts).
+// Needs root; the first two parts also need Helm and KUBERNETES_BIN.
 import { execFileSync } from "node:child_process";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -180,7 +180,7 @@ async function helm(lan: Lan): Promise<void> {
   await scale({ release, kubelet, application, say });
 }
 
-/** Nodes that are one command each, on machines with these names. */
+/** Nodes that each run as a single command on their own machine. */
 class Hosts implements Cluster {
   readonly #lan: Lan;
   readonly #nameOf: (node: number) => string;

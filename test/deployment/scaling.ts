@@ -81,7 +81,7 @@ function untilPods(release: Release, count: number, selector?: string): Promise<
   });
 }
 
-/** Scales the StatefulSet, and waits for an even and healthy cluster. */
+/** Scales the StatefulSet, and waits for a balanced and healthy cluster. */
 async function resize({ release, kubelet, say }: Scene, to: number): Promise<void> {
   const startedAt = performance.now();
   await release.scale(to);

@@ -53,7 +53,7 @@ describe.skipIf(isMissing)("Fastify in front of PostgreSQL", () => {
     const worker = start("worker/invalidate.mjs");
     const hasStarted = (one: CapturedProcess): boolean =>
       one.isOver() || `${one.output()}${one.errors()}` !== "";
-    await until("both have begun", () => hasStarted(server) && hasStarted(worker));
+    await until("both have started", () => hasStarted(server) && hasStarted(worker));
     expect([server.errors(), worker.errors()]).toEqual(["", ""]);
     expect(worker.output()).toBe("following the database\n");
     const address = new URL(server.output().trim());

@@ -23,7 +23,9 @@ const second = peerProcess("second");
 
 type Claim = { process: string; address: string; holdsLease: boolean };
 
-/** Node n1 of a cluster in which a process "first" is n2, at n2:7401 on "disk-n2". */
+/**
+ * Node n1 of a cluster in which the process "first" is registered as n2, at n2:7401 with "disk-n2".
+ */
 function nodeOne({ mayLive = true } = {}) {
   const cluster = threeNodes();
   const observation = { bootId: "first", address: "n2:7401", storeId: "disk-n2" as StoreId };
@@ -135,7 +137,8 @@ it("releases the id only after the other process has been silent for a lease", (
   expect(node.receives(second, first)).toBe("later");
   node.pass(1000);
   expect(node.receives(second, first)).toBe("later");
-  // The new process responds at the old one's address, which does not prove that the old one lives.
+  // The new process responds at the old one's address, which does not prove that the old one is
+  // alive.
   node.answers({ process: "second", address: "n2:7401", holdsLease: false });
   node.pass(100);
   expect(node.receives(second, first)).toBe("welcome");
@@ -149,7 +152,7 @@ it("does not consider a process dead without probing it", () => {
   node.pass(60_000);
   expect(node.receives(second, first)).toBe("later");
   node.answers(alive);
-  // One response may be lost just before the newcomer goes away for a while.
+  // One response may be lost just before the new process disconnects for a while.
   expect(node.receives(second, first)).toBe("later");
   node.pass(60_000);
   expect(node.receives(second, first)).toBe("later");

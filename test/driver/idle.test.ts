@@ -100,7 +100,7 @@ describe("an idle cluster", () => {
   it("leaves other replicas idle while one shard is busy", () => {
     const [shard] = cluster.control.newest.shards;
     const primary = nodes.find(({ driver }) => driver.self === shard?.primary?.node);
-    if (shard === undefined || primary === undefined) throw new Error("nobody serves shard 0");
+    if (shard === undefined || primary === undefined) throw new Error("shard 0 has no primary");
     const { driver, process, clock } = primary;
     const ticks = new Map<number, number>();
     for (const { shard: id, replica } of driver.copies()) {
@@ -126,7 +126,7 @@ describe("an idle cluster", () => {
     for (let round = 0; round < 10; round++) {
       const [shard] = cluster.control.newest.shards;
       const primary = nodes.find(({ driver }) => driver.self === shard?.primary?.node);
-      if (shard === undefined || primary === undefined) throw new Error("nobody serves shard 0");
+      if (shard === undefined || primary === undefined) throw new Error("shard 0 has no primary");
       const { driver, process, clock } = primary;
       if (round === 0) driver.onTick((now) => ticks.push(now));
       cluster.runFor(500 + 13 * round);
@@ -148,7 +148,7 @@ describe("an idle cluster", () => {
 
 it("keeps its leader through a stall longer than the heartbeat interval", () => {
   const leader = cluster.leader()?.running;
-  if (leader === undefined) throw new Error("nobody leads");
+  if (leader === undefined) throw new Error("no leader");
   const { term } = leader.driver.raftStatus();
   for (let round = 0; round < 20; round++) {
     leader.process.pause();
@@ -164,7 +164,7 @@ it("times out a silent replica no later than a busy cluster does", () => {
     cluster.runFor(6000);
     const [shard] = cluster.control.newest.shards;
     const primary = nodes.find(({ driver }) => driver.self === shard?.primary?.node);
-    if (shard === undefined || primary === undefined) throw new Error("nobody serves shard 0");
+    if (shard === undefined || primary === undefined) throw new Error("shard 0 has no primary");
     const { driver, process, clock } = primary;
     const inSyncCount = () => driver.state.shards[0]?.inSync.length ?? 0;
     const before = inSyncCount();

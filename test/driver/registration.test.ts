@@ -75,7 +75,7 @@ it("does not exit when a registration from before its removal is refused", () =>
 it("retries rarely while its logged registration has not arrived", () => {
   const cluster = threeNodes();
   let now = 0;
-  let asked = 0;
+  let submissions = 0;
   const clock = { now: () => instant(now) };
   const options = {
     self: { id: cluster.member("n1").node },
@@ -84,7 +84,7 @@ it("retries rarely while its logged registration has not arrived", () => {
   } as unknown as NodeOptions;
   const submitter = {
     submit: (_submission: unknown, done: (submitted: unknown) => void) => {
-      asked++;
+      submissions++;
       done({ ok: true, result: { ok: true } });
     },
   } as unknown as Submitter;
@@ -95,7 +95,7 @@ it("retries rarely while its logged registration has not arrived", () => {
     knowsLeader: () => true,
   });
   for (; now < 60_000; now += 25) registration.tick(instant(now));
-  expect(asked).toBe(5);
+  expect(submissions).toBe(5);
 });
 
 it.each([
@@ -119,8 +119,8 @@ it.each([
   } as unknown as Submitter;
   let votes = true;
   const machine = { state: cluster.state } as ControlMachine;
-  const asked = { voters: () => [], votes: () => votes, knowsLeader: () => true };
-  const registration = new Registration(options, submitter, machine, asked);
+  const raft = { voters: () => [], votes: () => votes, knowsLeader: () => true };
+  const registration = new Registration(options, submitter, machine, raft);
   registration.tick(instant(0));
   expect(reasons).toEqual([]);
   votes = false;

@@ -92,8 +92,8 @@ function heal(world: World): void {
   for (const [id, node] of world.nodes) {
     const isActive = world.state.nodes.get(id)?.state === "ACTIVE";
     if (!node.alive || !isActive) world.start(id, `disk-${world.state.appliedIndex}`);
-    const healthy = { speaks: true, hears: true, answersPositions: true, releases: true };
-    Object.assign(world.node(id), { ...healthy, leaving: false, lagMs: 0 });
+    const healthy: Partial<typeof node> = { speaks: true, hears: true, answersPositions: true };
+    Object.assign(world.node(id), { ...healthy, releases: true, leaving: false, lagMs: 0 });
     world.node(id).namespacesVersion = undefined;
   }
 }
@@ -125,7 +125,7 @@ function actionsOf(seed: number, plansAlways: boolean): readonly string[] {
 it.each(seeds)("behaves like a leader that replans on every tick (seed %d)", (seed) => {
   const [always, lazy] = [actionsOf(seed, true), actionsOf(seed, false)];
   const differs = always.findIndex((action, at) => action !== lazy[at]);
-  expect(lazy[differs], `deed ${differs} of ${always.length}`).toBe(always[differs]);
+  expect(lazy[differs], `action ${differs} of ${always.length}`).toBe(always[differs]);
   expect(lazy).toHaveLength(always.length);
   expect(always.length).toBeGreaterThan(5);
 });

@@ -26,7 +26,7 @@ function finalVoterRegions(regions: readonly string[], first: readonly string[])
     if (swap === undefined) return voters.map((id) => nodes.get(id)?.region ?? "").sort();
     voters = [...voters.filter((id) => id !== swap.remove), swap.add];
   }
-  throw new Error("the votes never rest");
+  throw new Error("voter placement did not converge");
 }
 
 it("keeps voters that already suit the home region", () => {
@@ -51,7 +51,7 @@ it("gives home and any one other region a majority, with many regions", () => {
   ).toEqual(["eu", "eu"]);
 });
 
-it("looks at one candidate of each region, however many nodes there are", () => {
+it("considers one candidate per region, however many nodes there are", () => {
   const nodes = nodesIn("eu", "us", "us", ...Array.from({ length: 300 }, () => "us"));
   let reads = 0;
   const counted = new Proxy(nodes, {

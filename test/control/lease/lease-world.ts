@@ -45,10 +45,10 @@ type Process = {
   /** The term in which it considers itself leader. */
   leads: number | undefined;
   pausedUntil: number;
-  /** Until then nothing it sends arrives, and nothing reaches it. */
+  /** Outgoing and incoming messages, respectively, are dropped until these times. */
   mutedUntil: number;
   deafUntil: number;
-  /** Until then it applies nothing. */
+  /** No log entries are applied until this time. */
   stalledUntil: number;
   nextTickAt: number;
   registered: boolean;
@@ -79,7 +79,7 @@ export class HostileWorld {
   #leader: Process | undefined;
   #noop = 0;
   #boots = 0;
-  /** Events for the report of a failure, and how often each thing was served. */
+  /** The event trace for failure reports. */
   readonly history: string[] = [];
   served = 0;
 
@@ -104,7 +104,7 @@ export class HostileWorld {
     return this.#stateAt(this.committed);
   }
 
-  /** Lets one step of real time pass. */
+  /** Advances true time by one step. */
   step(): void {
     this.t += stepMs;
     const due = this.#later.filter(({ at }) => at <= this.t);
@@ -382,7 +382,7 @@ export class HostileWorld {
     }
   }
 
-  /** Submits a command, which is appended if there is a leader when it arrives. */
+  /** Submits a command, which is appended after a random delay. */
   #submit(command: Command, basis: number): void {
     this.#after(this.random.between(0, 20), () => this.#append(command, basis));
   }

@@ -76,7 +76,7 @@ it("replaces the permits of one terminated process, but not those of a second", 
 it("ignores a confirmation older than the latest", () => {
   const machine = new Machine().bootstrap();
   const [namespace] = machine.state.namespaces.values();
-  if (namespace === undefined) throw new Error("there is a first namespace");
+  if (namespace === undefined) throw new Error("no default namespace");
   const { id: namespaceId, config } = namespace;
   const budget = { ...namespace, config: { ...config, originConcurrency: 9 } };
   const origins = new Origins(new Random(1));

@@ -10,7 +10,7 @@ export type Panel = {
   /** Summed over all servers, once the key has been hot for a while. */
   readonly usPerRead: number;
   readonly mostToMean: number;
-  /** When clients were notified of the hot key; null = never. */
+  /** When clients were notified of the hot key; null if never. */
   readonly toldMs: number | null;
 };
 

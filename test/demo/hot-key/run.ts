@@ -1,6 +1,6 @@
-// `npm run demo:hotkey`: a page goes viral, and one key suddenly gets 90 of 100 reads. How busy is
-// each server before and after, with and without the clients' help, and at Redis Cluster? Prints a
-// table, and draws the same as a page.
+// `npm run demo:hotkey`: one key suddenly gets 90% of all reads. Measures each server's CPU use
+// before and after, with and without client-side hot key caching, and on Redis Cluster. Prints a
+// table and writes an HTML chart.
 
 import { writeFileSync } from "node:fs";
 import { resolve } from "node:path";
@@ -20,7 +20,7 @@ const names: Readonly<Record<HotSubject, string>> = {
 const perSecond = 16_000;
 const calmMs = 2000;
 const hotMs = 6000;
-/** The end of the run, in which hot keys have long been found. */
+/** The final part of the run, well after hot key detection. */
 const settledMs = 3000;
 const sampleMs = 250;
 

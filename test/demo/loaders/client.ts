@@ -11,7 +11,7 @@ export type Target = {
   readonly address: string;
   readonly namespace?: string;
   readonly timeoutMs?: number;
-  /** Whether each caller asks the cluster, instead of sharing a request in its process. */
+  /** Whether each caller sends its own request, instead of coalescing within the process. */
   readonly apart?: boolean;
 };
 

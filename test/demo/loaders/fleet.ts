@@ -29,7 +29,7 @@ const sampleMs = 20;
 export class LoaderFleet implements AsyncDisposable {
   /** Whether loads fail. */
   isDown = false;
-  /** The version of every row. A load returns the one that it began with. */
+  /** The version of every row. A load returns the version at its start. */
   row = 1;
   readonly #events = new EventEmitter();
   #children: readonly Subprocess<LoaderApi>[] = [];
@@ -57,7 +57,7 @@ export class LoaderFleet implements AsyncDisposable {
     while (this.#loads < goal) await once(this.#events, "load", { signal });
   }
 
-  /** Lets all callers read at once. */
+  /** Runs all callers concurrently. */
   async run(burst: Burst): Promise<BurstReport> {
     const before = this.#loads;
     this.#most = this.#running;

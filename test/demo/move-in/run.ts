@@ -60,7 +60,7 @@ class Move {
     this.#cluster = cluster;
   }
 
-  /** Does something under load, and measures until enough was read. */
+  /** Runs `work` under load, and keeps measuring until there are enough reads. */
   async stage(stage: string, work: () => Promise<unknown>): Promise<void> {
     const { tally } = this.shop;
     const [before, startedAt] = [{ ...tally }, performance.now()];

@@ -1,6 +1,6 @@
 // An application in several instances: it caches the rows of a database, deletes their keys when it
-// changes them, and counts in the cache. Every response is checked against what was acknowledged
-// before its request.
+// changes them, and keeps counters in the cache. Every response is checked against what was
+// acknowledged before its request.
 
 import { setTimeout as delay } from "node:timers/promises";
 import { Redis } from "ioredis";
@@ -16,13 +16,16 @@ export type Tally = {
   wrong: number;
 };
 
-/** The fraction of all requests. The others increment counters, or read and change profiles. */
+/**
+ * The fractions of row reads and row updates. The others increment counters, or read and change
+ * profiles.
+ */
 const readShare = 0.75;
 const changeShare = 0.03;
 const counterCount = 20;
 const profileCount = 200;
 const loadMs = 2;
-/** Pause of each caller between two requests, so that the load is the same on either side. */
+/** Each caller's mean think time, which keeps the load the same on both servers. */
 const thinkMs = 200;
 const callersPerInstance = 24;
 
@@ -30,7 +33,7 @@ type Caller = { readonly redis: Redis; readonly cache: CacheClient | undefined }
 
 export class Shop {
   readonly tally: Tally = { reads: 0, hits: 0, loads: 0, writes: 0, errors: 0, wrong: 0 };
-  /** The first of the wrong answers and of the errors. */
+  /** The first few stale results and errors. */
   readonly findings: string[] = [];
   /** The highest request latency since the last reset. */
   slowestMs = 0;
@@ -41,8 +44,8 @@ export class Shop {
   /** The upper bound of each counter: all its increments, acknowledged or not. */
   readonly #ceilings = new Map<string, number>();
   /**
-   * Keys that are being loaded or changed. A load never overlaps a change of its row: that race of
-   * every cache-aside application would be wrong with Redis alone, too.
+   * Keys that are being loaded or changed. A load never overlaps a change of its row, since that
+   * cache-aside race causes stale reads with Redis alone too.
    */
   readonly #busy = new Map<string, number>();
 
@@ -155,7 +158,7 @@ export class Shop {
     this.tally.writes++;
   }
 
-  /** Loads count up, a change counts down. */
+  /** A reader-writer lock: positive counts are loads, and -1 is a change. */
   #hold(key: string, by: number): void {
     const holders = (this.#busy.get(key) ?? 0) + by;
     if (holders === 0) this.#busy.delete(key);
@@ -174,7 +177,7 @@ function rowText(version: number): string {
   return `${version} `.padEnd(200, "x");
 }
 
-/** Where an instance finds its cache. With `endpoints` it reads rows by the SDK. */
+/** An instance's cache address. With `endpoints`, rows are read through the SDK. */
 export type Address = { readonly port: number; readonly endpoints?: readonly string[] };
 
 /** One process of the shop. Each of its callers has its own connection. */

@@ -7,7 +7,7 @@ import { say } from "../../support/command-line.js";
 import { countersName, type Scene } from "./scene.js";
 
 type LateCounters = {
-  /** Transactions that wrote into the database, with the cache and without. */
+  /** Write transactions in the database, with and without the cache. */
   readonly transactions: number;
   readonly plain: number;
   /** Acknowledged increments that the table lacks, or has twice. */
@@ -19,7 +19,7 @@ const counters = 200;
 const atOnce = 64;
 const caughtUpMsMax = 60_000;
 
-/** Runs `work` for each number up to `count`, some at a time. */
+/** Runs `work` for each number up to `count`, with bounded concurrency. */
 async function each(count: number, work: (at: number) => Promise<void>): Promise<void> {
   let next = 0;
   const run = async (): Promise<void> => {

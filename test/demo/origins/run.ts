@@ -1,8 +1,7 @@
-// `npm run demo:origins`: a private PostgreSQL instance, a cluster and workers. How long do readers
-// get an old row after an UPDATE, near caches included? What does a million changed rows in one
-// transaction do to the cluster? And does an old row stay anywhere while pgbench writes, and
-// workers and nodes are killed at random? And how many transactions does the database save if it
-// gets counters later?
+// `npm run demo:origins`: runs a private PostgreSQL instance, a cluster and workers. Measures how
+// long readers, including near caches, see a stale row after an UPDATE; the impact of changing a
+// million rows in one transaction; whether stale rows persist while pgbench writes and processes
+// are killed; and how many transactions write-behind counters save.
 
 import { setTimeout as delay } from "node:timers/promises";
 import { noPostgres, postgresPrograms } from "../../origin/own-postgres.js";
@@ -23,7 +22,7 @@ const parts = ["updates", "bulk", "chaos", "behind"];
 /** The required factor by which write-behind reduces the database's transactions. */
 const savedMin = 20;
 
-/** From when the UPDATE is done until no client gets the old row any more. */
+/** The time from an UPDATE's commit until no client reads the old row. */
 async function updateToReaders(scene: Scene): Promise<{ p50: number; p99: number }> {
   const times: number[] = [];
   for (let turn = 0; turn < updates; turn++) {

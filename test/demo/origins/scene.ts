@@ -12,7 +12,7 @@ import { BenchCluster } from "../../support/cluster.js";
 import { removeOnExit, say } from "../../support/command-line.js";
 import { WorkerProgram } from "./worker-program.js";
 
-/** A row that clients load by themselves. */
+/** A row that clients load themselves (cache-aside). */
 export type User = { readonly id: number; readonly org_id: number; readonly name: string };
 
 /** The namespace of table users, which clients fill, and of table accounts, which workers fill. */
@@ -22,7 +22,7 @@ export const accountsName = "accounts";
 export const countersName = "counters";
 
 const clientCount = 4;
-/** Milliseconds in which the workers must have read what was written. */
+/** The time allowed for the workers to process the WAL. */
 const caughtUpMsMax = 10 * 60_000;
 
 export class Scene implements AsyncDisposable {
@@ -47,7 +47,9 @@ export class Scene implements AsyncDisposable {
     this.workers = ["a", "b"].map((name) => new WorkerProgram(config, name));
   }
 
-  /** @param leaseMs of the nodes; undefined = the product's, which a busy machine may exceed */
+  /**
+   * @param leaseMs overrides the default lease duration, which may be too short for a busy machine
+   */
   static async start(basePort: number, rows: number, leaseMs?: number): Promise<Scene> {
     say(`starting PostgreSQL with ${rows} rows, 3 nodes and 2 workers`);
     const postgres = await OwnPostgres.start({
@@ -117,7 +119,7 @@ export class Scene implements AsyncDisposable {
     throw new Error("a worker did not come back");
   }
 
-  /** The row through a client's near cache, the cluster and the database. */
+  /** Reads a row through a client's near cache, the cluster and the database. */
   read(client: CacheClient, id: number): Promise<User | undefined> {
     const users = client.namespace(usersName, { codec: json<User>() });
     return users.getOrLoad(`${id}`, async () => {
@@ -126,7 +128,7 @@ export class Scene implements AsyncDisposable {
     });
   }
 
-  /** Cached users that differ from their current row. */
+  /** Counts cached users that differ from their current row. */
   async outdated(ids: readonly number[]): Promise<number> {
     const result = await this.rows.query<User>("SELECT * FROM users WHERE id = ANY($1)", [ids]);
     const names = new Map(result.rows.map(({ id, name }) => [id, name]));

@@ -11,14 +11,14 @@ import { removeOnExit, say } from "../../support/command-line.js";
 import { accountsName, type Scene, usersName } from "./scene.js";
 import { ThroughWriters, throughRows } from "./through-writers.js";
 
-/** Rows that pgbench changes, and how many of them a second. */
+/** Rows that pgbench changes, and its transactions per second. */
 export const busyRows = 5000;
 const changesPerSecond = 300;
 /** Milliseconds between two kills, plus jitter. */
 const killEveryMs = 4000;
 const examplesMax = 5;
 
-/** The result of a storm. `wrong` counts values that were wrong for longer than they may be. */
+/** The result of a storm. `wrong` counts values that stayed stale for longer than allowed. */
 export type StormReport = {
   readonly seconds: number;
   readonly killed: number;
@@ -74,7 +74,7 @@ export async function storm(scene: Scene, seconds: number): Promise<StormReport>
   return { seconds, killed, wrong };
 }
 
-/** Resolves when it has ended. */
+/** Runs pgbench, and resolves when it exits. */
 function pgbench({ postgres }: Scene, seconds: number): Promise<void> {
   const folder = mkdtempSync(join(tmpdir(), "holdfast-pgbench-"));
   removeOnExit(folder);

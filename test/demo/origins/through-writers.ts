@@ -8,12 +8,12 @@ import { accountsName, type Scene } from "./scene.js";
 
 type Account = { readonly id: number; readonly turn: number };
 
-/** The writer's knowledge of a row. */
+/** The write history of a row. */
 type Row = {
   turn: number;
-  /** The last write that was acknowledged, and whether it deleted the row. */
+  /** The number of the last acknowledged write. */
   acknowledged: number;
-  /** Turns that deleted the row. */
+  /** The numbers of the writes that deleted the row. */
   readonly deletes: Set<number>;
   /** Writes with an indeterminate outcome, which may take effect at any time. */
   readonly doubtful: Set<number>;
@@ -21,7 +21,7 @@ type Row = {
   readonly refused: Set<number>;
 };
 
-/** Rows that are written through the cache. Every so many turns, a row is deleted. */
+/** The number of write-through rows. Every eighth write to a row is a delete. */
 export const throughRows = 400;
 const deletedEvery = 8;
 const pauseMs = 2;
@@ -33,7 +33,7 @@ export class ThroughWriters {
     return { turn: 0, acknowledged: 0, ...sets };
   });
   #isOver = false;
-  /** Acknowledged writes, those with an unknown outcome, and reads. */
+  /** Counts of writes by outcome, and of reads. */
   readonly counts = { written: 0, doubtful: 0, refused: 0, read: 0 };
   /** How often writers received each error. */
   readonly errors = new Map<string, number>();

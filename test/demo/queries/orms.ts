@@ -1,5 +1,5 @@
-// Runs the test queries of each ORM against a database of its own, and compares what the cache
-// gives with what the database does, deeply.
+// Runs each ORM's test queries against its own database, and checks that cached and uncached
+// results are deeply equal.
 
 import { setTimeout as delay } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";

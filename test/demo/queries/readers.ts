@@ -1,5 +1,5 @@
 // A hundred readers of the shop. While psql, a cascade and other processes change its tables, no
-// reader may get a result that is older than what was invalidated before it asked.
+// reader may get a result that was invalidated before its query began.
 
 import { setTimeout as delay } from "node:timers/promises";
 import { say } from "../../support/command-line.js";
@@ -13,7 +13,7 @@ const pauseMs = 25;
  * results.
  */
 const readsPerChange = 500;
-/** While the delay is measured, readers leave the processors some time. */
+/** A slower pace for measuring invalidation delay, so that readers do not saturate the CPU. */
 const calmPauseMs = 200;
 
 const smallChange = "UPDATE notes SET page = page WHERE id = 2000";
@@ -50,7 +50,7 @@ class Floors {
   }
 }
 
-/** Changes tables in every way that an application does not see. */
+/** Changes tables from outside the application, directly and through cascades. */
 async function change(shop: Shop, isOver: () => boolean, reads: () => number): Promise<number> {
   const people = [new Psql(shop.postgres.url), new Psql(shop.postgres.url)];
   for (let turn = 1; ; turn++) {

@@ -1,7 +1,7 @@
-// `npm run demo:queries`: a private PostgreSQL instance, a cluster, a worker and an application.
-// Does a reader ever get a result that is older than what was invalidated? How many queries still
-// reach the database, and how much faster are the others? And do the ORMs' results stay what they
-// are?
+// `npm run demo:queries`: runs a private PostgreSQL instance, a cluster, a worker and an
+// application. Checks that readers never get invalidated results and that caching does not change
+// the ORMs' results. Measures the share of queries that reach the database, and the speedup of the
+// others.
 
 import { parseArgs } from "node:util";
 import { noPostgres, postgresPrograms } from "../../origin/own-postgres.js";

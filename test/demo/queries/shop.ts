@@ -54,7 +54,7 @@ export class Shop implements AsyncDisposable {
   db: Kysely<ShopTables>;
   /** The same without a cache. */
   readonly direct: Kysely<ShopTables>;
-  /** How many queries the cached one has sent to the database. */
+  /** The number of queries that cache-enabled connections sent to the database. */
   asked = 0;
   readonly #client: CacheClient;
   readonly #worker: WorkerProgram;
@@ -76,7 +76,7 @@ export class Shop implements AsyncDisposable {
     this.direct = this.open(undefined);
   }
 
-  /** A database object with its own pool. @param options undefined = without the cache */
+  /** A database object with its own pool. @param options undefined disables the cache */
   open<Tables>(options: QueryCacheOptions | undefined): Kysely<Tables> {
     const count = options && (() => void this.asked++);
     const dialect = new PostgresDialect({ pool: counted(this.postgres.url, 10, count) });
@@ -121,7 +121,7 @@ export class Shop implements AsyncDisposable {
     return shop;
   }
 
-  /** What an application asks for: the same query for each page of each table. */
+  /** The application's query, the same for each page of each table. */
   page(from: Kysely<ShopTables>, table: string, page: number): Promise<{ turn: number | null }[]> {
     return from
       .selectFrom(table)
@@ -144,7 +144,7 @@ export class Shop implements AsyncDisposable {
     return board && `public.${table}` in board.uncached;
   }
 
-  /** Waits until the worker has invalidated everything up to a position of the log. */
+  /** Waits until the worker has invalidated everything up to a WAL position. */
   async invalidated(end: string, pollMs: number): Promise<void> {
     const position = async () => (await this.position().catch(() => undefined)) ?? "0/0";
     const deadline = performance.now() + timeoutMs;
@@ -164,7 +164,7 @@ export class Shop implements AsyncDisposable {
   }
 }
 
-/** A person in `psql`: its own process that runs a statement occasionally. */
+/** An interactive `psql` session in its own process. */
 export class Psql {
   readonly #child: ChildProcess;
 
@@ -198,7 +198,7 @@ function counted(connectionString: string, max: number, onQuery?: () => void): p
   return pool;
 }
 
-/** PostgreSQL writes a position of its log as two hexadecimal numbers. */
+/** Parses an LSN, which PostgreSQL formats as two hexadecimal numbers. */
 function numberOf(position: string): number {
   const [high = "0", low = "0"] = position.split("/");
   return Number.parseInt(high, 16) * 2 ** 32 + Number.parseInt(low, 16);

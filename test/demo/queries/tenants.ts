@@ -127,7 +127,9 @@ async function timedRead(db: Kysely<Tables>): Promise<number> {
   return performance.now() - startedAt;
 }
 
-/** The CPU of all nodes for 200 inserts per second that nobody reads, in % of a core above idle. */
+/**
+ * The nodes' CPU use for 200 inserts per second into an unread table, in % of a core above idle.
+ */
 async function unreadTableCpu(shop: Shop, seconds: number): Promise<number> {
   const pids = ["n1", "n2", "n3"].map((id) => Number(shop.cluster.program(id).pid));
   const usedUs = () => pids.reduce((sum, pid) => sum + processorUsOfThreads(pid), 0);

@@ -112,7 +112,7 @@ it("confirms an existing registration without a new log entry", () => {
   const self = nodeId("n9");
   const { submitter, clock, run } = strandedNode([], self, cluster.state);
   const record = cluster.state.nodes.get(nodeId("n1"));
-  if (record === undefined) throw new Error("n1 is registered");
+  if (record === undefined) throw new Error("n1 is not registered");
   const { id: node, incarnation, ...fields } = record;
   const register = (bootId: string) => {
     const ended: Submitted[] = [];

@@ -15,7 +15,7 @@ import { nodeTimers } from "../../../src/platform/node-timers.js";
 import { LogMemory } from "../../../src/replication/log-memory.js";
 import { backup, loneDriver, self, shard, state } from "./single-primary.js";
 
-it("rejects only the waiting request whose client has left", () => {
+it("rejects only the waiting request whose client has disconnected", () => {
   const longSteps = new LongSteps({
     logMemory: new LogMemory(),
     clock: { now: () => instant(0) } as never,

@@ -147,7 +147,7 @@ it("serves waiters from any write, and a late load only to its own caller", () =
   expect(all().slice(3)).toEqual(["SUPERSEDED", "HIT newer"]);
 });
 
-it("tells a waiter before its deadline that the load is still running", () => {
+it("notifies a waiter before its deadline that the load is still running", () => {
   const { send, tick, all } = singlePrimary();
   send(load());
   send(load({ waitMs: 0 }));
@@ -219,7 +219,7 @@ it.each([
   expect(all()[1]).toBe(end);
 });
 
-it("grants no lease to a caller that has left", () => {
+it("grants no lease to a caller that has disconnected", () => {
   const { driver, send, answers, all } = singlePrimary();
   send(load());
   const gone: Executed[] = [];

@@ -116,7 +116,7 @@ it("does not wait to split a shard whose replica fits nowhere", () => {
   const world = cluster({ nodes: 4, shards: 16 });
   world.catchesUp = false;
   const [shard, by] = [world.shard(0), world.shard(0).primary];
-  if (by === undefined) throw new Error("nobody leads shard 0");
+  if (by === undefined) throw new Error("shard 0 has no primary");
   const shrink = {
     kind: "change-in-sync",
     expect: expectationOf(shard),

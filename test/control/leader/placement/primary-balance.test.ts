@@ -21,9 +21,9 @@ function led(world: World): number[] {
 /** Pauses a node for longer than its lease, then resumes it. */
 function pause(world: World, name: string): void {
   const node = world.node(name);
-  Object.assign(node, { speaks: false, hears: false });
+  [node.speaks, node.hears] = [false, false];
   world.run(2500);
-  Object.assign(node, { speaks: true, hears: true });
+  [node.speaks, node.hears] = [true, true];
   world.run(1000);
 }
 
