@@ -1,5 +1,6 @@
-// `npm run fuzz:doors -- --minutes 60 --seed 1`: fuzzes a secured node's listeners without
-// credentials. Exits with 1 if the node crashes, stops serving or leaks memory.
+// `npm run fuzz:doors -- --minutes 60 --seed 1`: fuzzes a secured node's listeners with no
+// credentials or a restricted user's. Exits with 1 if the node crashes, stops serving or leaks
+// memory.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
@@ -21,10 +22,10 @@ const perRound = 2000;
 const growthMax = 96 * 1024 * 1024;
 const warmRounds = 5;
 
-/** The Redis listeners of a local cluster's first node, after the base port. */
+/** Offsets from the base port of the first node's Redis listeners. */
 const redisOffsets = [50, 150];
 
-/** The token of a new user who has database 1, and nothing else. */
+/** Creates a user restricted to database 1 and returns its token. */
 async function newRestrictedUser({ client }: BenchCluster): Promise<string> {
   const { admin } = client;
   // The first namespace has all the memory.

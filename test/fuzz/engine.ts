@@ -5,7 +5,7 @@
 import { inspect, parseArgs } from "node:util";
 import { Episode, shrink } from "./engine/episode.js";
 
-/** Steps from one seed before the next takes over: a failure is replayed in seconds. */
+/** Steps per seed, few enough to replay a failure in seconds. */
 const episodeSteps = 200_000;
 const sayEveryMs = 10_000;
 

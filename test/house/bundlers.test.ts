@@ -84,7 +84,7 @@ it.each(["esbuild", "webpack", "rollup"])("works in bundles of %s", async (tool)
   expect(output).toEqual(Object.fromEntries(right));
 });
 
-it("works in routes that Next.js has bundled", async () => {
+it("works in routes bundled by Next.js", async () => {
   const config = { turbopack: { root: home }, experimental: { cpus: 1 } };
   writeFileSync(join(folder, "next.config.mjs"), `export default ${JSON.stringify(config)};`);
   for (const [name, type] of apps) {

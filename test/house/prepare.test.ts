@@ -106,7 +106,7 @@ it("keeps the old dist when it is killed in the middle, and cleans up on the nex
 
 it("restores dist and cleans up after a kill between the two renames", () => {
   using tree = makeTree();
-  // A process id that no kernel gives out, so that the run it names is definitely dead.
+  // No kernel assigns this process id, so the build that it identifies counts as dead.
   tree.write({ "dist.old-99999999-00ff/a.js": "", "dist.tmp-99999999-00ff/a.js": "" });
   expect(prepare(tree).status).toBe(0);
   expect(output(tree)).toBe("1 2");
@@ -127,7 +127,7 @@ it("builds in spite of a type error but refuses a syntax error, keeping the old 
   expect(temporaryDirectories(tree)).toEqual([]);
 });
 
-it("says what is missing when typescript is not installed and there is no dist", () => {
+it("reports the cause when typescript is not installed and there is no dist", () => {
   using tree = makeTree();
   rmSync(join(tree.root, "node_modules"));
   const run = prepare(tree);

@@ -57,7 +57,7 @@ it("fails the check if generated code is missing or modified", async () => {
 const kinds = ["int64", "sint64", "sfixed64", "uint64", "fixed64"] as const;
 const edges = [0, 1, 127, 128, 2 ** 31, 2 ** 32 - 1, 2 ** 32, 2 ** 35 + 3, 2 ** 53 - 1];
 
-it.each(kinds)("reads back every %s it wrote, as a number", (kind) => {
+it.each(kinds)("round-trips %s as a number", (kind) => {
   const values =
     kind.startsWith("u") || kind === "fixed64" ? edges : [...edges, ...edges.map((n) => -n)];
   for (const value of values) {

@@ -259,7 +259,7 @@ describe("the tidy rules", () => {
     expect(rules.knownFolder({ path: "src/raft/a.ts", text: "" })).toEqual([]);
   });
 
-  it("leaves async alone in driver/ and above", () => {
+  it("allows async in driver/ and above", () => {
     const file = { path: "src/driver/a.ts", text: "export async function f() { await g(); }" };
     expect(rules.noPromise(file)).toEqual([]);
   });

@@ -3,15 +3,15 @@
 // them.
 import ts from "typescript";
 
-/** One broken rule at one place. */
+/** A violation of a rule. */
 export interface Finding {
   readonly rule: string;
-  /** Path with forward slashes, from the root of the repository, and the line counted from 1. */
+  /** `path:line`, relative to the repository root, with forward slashes and 1-based lines. */
   readonly at: string;
   readonly message: string;
 }
 
-/** A file as the rules see it; `path` has forward slashes and starts at the repository's root. */
+/** A file to check. `path` is relative to the repository root, with forward slashes. */
 export interface HouseFile {
   readonly path: string;
   readonly text: string;
@@ -96,7 +96,7 @@ function findNodes(
   return findings;
 }
 
-/** A file opens with a comment that says what it holds and why it is separate. */
+/** A file must open with a comment that describes its contents. */
 export const openingComment: Rule = (file) => {
   const text = file.text.replace(/^#!.*\n/, "").trimStart();
   const comment = /^(?:\/\/.*(?:\n\/\/.*)*|\/\*[\s\S]*?\*\/)/.exec(text)?.[0] ?? "";
@@ -106,7 +106,7 @@ export const openingComment: Rule = (file) => {
   return [{ rule: "opening-comment", at: `${file.path}:1`, message }];
 };
 
-/** A line that only names a place for mutants: `// ⚑ lease-last`. */
+/** A marker line for mutants, such as `// ⚑ lease-last`. */
 const marker = /^\s*\/\/ ⚑ \S+$/;
 
 /** No file may exceed 700 lines, excluding markers. Split it by responsibility. */
@@ -133,11 +133,11 @@ export const knownFolder: Rule = (file) => {
   return [{ rule: "known-folder", at: file.path, message: "not a folder of the architecture" }];
 };
 
-/** A URL and a module path cannot be broken; the sentence that names a test should not be. */
+/** URLs and module paths cannot be wrapped, and test titles should not be. */
 const unbreakable = /:\/\/|\bfrom "/;
 const testName = /^\s*(?:(?:it|test|describe)[.\w]*\()?["'`]\w.*["'`](?:, .*|,)$/;
 
-/** Lines fit side by side on a screen. */
+/** No line may exceed 100 characters. */
 export const lineLength: Rule = (file) =>
   file.text.split("\n").flatMap((line, index) => {
     const length = [...line].length;
@@ -147,7 +147,7 @@ export const lineLength: Rule = (file) =>
     return [{ rule: "line-length", at: `${file.path}:${index + 1}`, message }];
   });
 
-/** A function fits a screen. Flat tables and hot loops may say so and why in a comment above. */
+/** No function may exceed 70 lines, unless a comment exempts it as a flat table or hot loop. */
 export const functionLength: Rule = (file) =>
   findNodes(file, "function-length", (node, source) => {
     if (!ts.isFunctionLike(node) || !("body" in node) || node.body === undefined) return undefined;
@@ -160,7 +160,7 @@ export const functionLength: Rule = (file) =>
     return before ? undefined : `${lines} lines, at most ${functionLinesMax}`;
   });
 
-/** Whether an identifier is used as a value: not as a type, and not as the name of something. */
+/** Whether an identifier is used as a value, rather than as a type or a declared name. */
 function isValueUse(node: ts.Identifier): boolean {
   const { parent } = node;
   if (ts.isTypeReferenceNode(parent) || ts.isQualifiedName(parent)) return false;
@@ -212,7 +212,7 @@ export const cheapAssertion: Rule = (file) =>
       : undefined;
   });
 
-/** Node.js 20 calls into its runtime for each use of one. */
+/** Bans private accessors, since Node.js 20 makes a runtime call for each use. */
 export const noPrivateAccessor: Rule = (file) =>
   findNodes(file, "no-private-accessor", (node) =>
     ts.isAccessor(node) && ts.isPrivateIdentifier(node.name)
@@ -274,7 +274,7 @@ const foreign: readonly (readonly [RegExp, string])[] = [
   [/"resolved"\s*:|_auth[T]oken|\bregistry\.[a-z]+\.[a-z]+/, "where packages were fetched from"],
 ];
 
-/** Names that belong to one machine stay out of every text file. */
+/** No text file may contain machine-specific strings or conflict markers. */
 export const noForeignWords: Rule = (file) =>
   foreign.flatMap(([pattern, message]) => {
     const match = pattern.exec(file.text);

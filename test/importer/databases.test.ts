@@ -3,7 +3,8 @@ import { expect, it, vi } from "vitest";
 import { createDatabase } from "../../src/importer/databases.js";
 import type { CacheClient } from "../../src/sdk/cache-client.js";
 
-// Before version 4 parts do not overlap, so a database with 100 would halve `default`.
+// Before version 4 percentages cannot be overcommitted, so a database with 100 would halve
+// `default`.
 it.each([
   [3, "25"],
   [4, "100"],

@@ -107,7 +107,7 @@ it("restores namespaces, tags and the absence of a TTL, but no rate limits", asy
   expect(await pages.get("home")).toBeNull();
 });
 
-it("exports a shard as of one moment while transactions change it", async () => {
+it("exports a consistent snapshot of a shard while transactions change it", async () => {
   await run("namespace", "create", "jobs", "--queue", "redis_db=3", "max_bytes=32mb", "--wait");
   const jobs = node.client({ db: 3 });
   const count = 3000;
@@ -130,7 +130,7 @@ it("exports a shard as of one moment while transactions change it", async () => 
   expect(await jobs.keys("result:*")).toHaveLength(done.length);
 });
 
-it("sends nothing of the namespaces that were not asked for", async () => {
+it("exports only the requested namespaces", async () => {
   await run(
     "namespace",
     "create",
@@ -155,7 +155,7 @@ it("sends nothing of the namespaces that were not asked for", async () => {
 it.each([
   [["-n", "absent"], 'namespace "absent" was not found'],
   [["--from-data", folder], "no usable checkpoint or journal"],
-])("leaves an earlier file alone when it fails with %j", async (args, message) => {
+])("preserves an existing file when it fails with %j", async (args, message) => {
   writeFileSync(file, "earlier");
   expect((await attempt("export", "rdb", file, ...args)).err).toContain(message);
   expect([readdirSync(folder), readFileSync(file, "utf8")]).toEqual([["dump.rdb"], "earlier"]);

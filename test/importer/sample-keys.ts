@@ -1,4 +1,4 @@
-// Keys of every type in every encoding, and what an ordinary client reads of them.
+// Sample keys of every type and encoding, and a dump of them through ordinary commands.
 import type { Redis } from "ioredis";
 
 const numbers = [0, 12, 13, 127, 128, -1, -4096, 4095, 4096, -32_768, 32_768, 2 ** 23, -(2 ** 31)];

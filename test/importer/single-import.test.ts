@@ -207,7 +207,7 @@ describe.skipIf(!hasRedis7())("a one-time import (needs redis-server 7 or newer)
     }
   });
 
-  it("leaves no part of a collection that the namespace has no room for", async () => {
+  it("leaves no partial collection when the namespace is full", async () => {
     await using old = await RedisProcess.start();
     const elements = Array.from({ length: 9000 }, (_, at) => `${at}`.padEnd(200));
     await old.client().rpush("queue", ...elements);
@@ -269,7 +269,7 @@ describe.skipIf(!hasRedis7())("a one-time import (needs redis-server 7 or newer)
     }
   });
 
-  it("signs in as a user over TLS, and shows no password when that fails", async () => {
+  it("authenticates as an ACL user over TLS, and keeps passwords out of errors", async () => {
     await using files = await RedisProcess.start();
     const [cert, key] = [join(files.folder, "cert.pem"), join(files.folder, "key.pem")];
     const request = "req -x509 -nodes -newkey ec -pkeyopt ec_paramgen_curve:P-256 -subj /CN=old";

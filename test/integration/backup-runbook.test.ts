@@ -1,5 +1,5 @@
-// Runs the commands of the backup page on a real node, then takes data out of its directory after a
-// shutdown, a crash, a loss of quorum, damage and a removal.
+// Runs the commands of the backup page on a real node, then exports data from its directory after a
+// shutdown, a crash, a loss of quorum, corruption and a removal.
 import { execFile } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";

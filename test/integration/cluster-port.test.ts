@@ -143,7 +143,7 @@ it.skipIf(redis8 === undefined)("Redis Cluster reports what it serves", async ()
   });
 });
 
-it("the cluster port does too, and fails scans after a slot move", async () => {
+it("the cluster port reports what it serves, and fails scans after a slot move", async () => {
   await using cluster = await RealCluster.start({ flags: ["--shards", "6", "--lease-ms", "3000"] });
   const ports = ["n1", "n2", "n3"].map((node) => cluster.redisPort(node, "cluster"));
   const [first = 0] = ports;

@@ -147,11 +147,11 @@ async function killUnderLoad(kind: "most-primaries" | "leader"): Promise<void> {
 }
 
 describe("kill -9 during an in-sync load", () => {
-  it("of the node with most primaries loses nothing acknowledged, and deletes stay", async () => {
+  it("of the node with most primaries loses no acknowledged write or delete", async () => {
     await killUnderLoad("most-primaries");
   });
 
-  it("of the Raft leader loses nothing acknowledged, and deletes stay", async () => {
+  it("of the Raft leader loses no acknowledged write or delete", async () => {
     await killUnderLoad("leader");
   });
 });

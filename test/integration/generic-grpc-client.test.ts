@@ -166,7 +166,7 @@ function descriptorSet(files: readonly Buffer[]): Buffer {
   return Buffer.concat(parts);
 }
 
-describe("a program that has only an address", () => {
+describe("a client without the .proto files", () => {
   it.each(ids)("learns the API from %s by reflection, and uses it", async (id) => {
     const address = cluster.addressOf(id);
     const files = await descriptorsOf(address, "cache.v1.CacheService");

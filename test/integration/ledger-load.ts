@@ -3,7 +3,7 @@
 import { Outcomes, retry } from "../../cli/load/persistent.js";
 import { CacheError, type CallOptions, type NamespaceClient } from "../../src/sdk/index.js";
 
-/** The value of a key: text, or undefined for nothing. */
+/** A key's value, or undefined if it is absent. */
 type Content = string | undefined;
 
 type Entry = {
@@ -13,12 +13,12 @@ type Entry = {
   readonly possible: Set<Content>;
 };
 
-/** How many operations are in progress at once. */
+/** The number of concurrent operations. */
 const concurrency = 64;
 /** The operation timeout, deliberately generous. */
 const timeoutMs = 300_000;
 
-/** Sets every key, overwrites some, deletes some; remembers the responses. */
+/** Sets every key, overwrites or deletes some, and records the outcomes. */
 export class LedgerLoad {
   readonly outcomes = new Outcomes();
   readonly #items: NamespaceClient<string>;
@@ -61,7 +61,7 @@ export class LedgerLoad {
     return this.#ledger.size / this.#keys;
   }
 
-  /** Runs to the end. */
+  /** Runs the load to completion. */
   async run(): Promise<void> {
     let next = 0;
     const work = async (): Promise<void> => {
@@ -86,7 +86,7 @@ export class LedgerLoad {
     return findings;
   }
 
-  /** The life of one key: set, every third overwritten, every fifth deleted. */
+  /** Sets one key. Every third is then overwritten, and every fifth deleted. */
   async #live(number: number): Promise<void> {
     const key = `${this.#prefix}-${number}`;
     const entry: Entry = { acknowledged: undefined, possible: new Set() };

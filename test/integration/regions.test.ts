@@ -61,7 +61,7 @@ async function writeAll(): Promise<ReadonlyMap<string, string>> {
   const write = async (key: string, at: number): Promise<void> => {
     const value = randomBytes(valueBytes).toString("base64").slice(0, valueBytes);
     written.set(key, value);
-    // Six nodes share a machine with other tests, and the killed one may have led the others.
+    // Six nodes share a machine with other tests, and the killed one may be the Raft leader.
     const options = { timeoutMs: 20_000 };
     await pagesIn(names[at % names.length] ?? "eu").set(key, value, options);
   };
@@ -97,8 +97,8 @@ async function bytesFromHome(): Promise<number> {
 }
 
 /**
- * Once the receipt arrives, no node may return a deleted key.
- * @param missing a dead node, which the cluster cannot know to have stopped serving
+ * Deletes all keys. Once the receipt arrives, no node may return one.
+ * @param missing a dead node, which cannot acknowledge the invalidation
  */
 async function deleteAll(missing?: string): Promise<void> {
   const deleted = () => pagesIn("us").invalidateKeys(keys, { wait: "all", timeoutMs: 10_000 });

@@ -3,11 +3,11 @@
 import { Client, credentials, Metadata, type ServiceError } from "@grpc/grpc-js";
 import { cache } from "../../src/gen/messages.js";
 
-/** How a call was refused, and how long that took. */
+/** A failed call's error and duration. */
 export type Refusal = {
   /** gRPC status. */
   readonly status: number;
-  /** From the trailer; empty where there was none. */
+  /** The error code from the trailer, or empty without one. */
   readonly code: string;
   readonly message: string;
   readonly outcome: cache.v1.Error.Outcome | undefined;
@@ -15,12 +15,12 @@ export type Refusal = {
   readonly elapsedMs: number;
 };
 
-/** How a call ended. */
+/** A call's reply or error. */
 export type Ended<Reply> =
   | { readonly ok: true; readonly reply: Reply; readonly elapsedMs: number }
   | { readonly ok: false; readonly refusal: Refusal };
 
-/** A unary call of the generated tables. */
+/** A unary method from the generated service definitions. */
 type Method<Request, Reply> = {
   readonly path: string;
   readonly requestSerialize: (message: Request) => Buffer;
@@ -94,7 +94,7 @@ export class Wire implements Disposable {
   }
 }
 
-/** A method that sends these bytes as they are. */
+/** A method that sends raw bytes. */
 export function rawMethod(path: string): Method<Buffer, Buffer> {
   return { path, requestSerialize: (bytes) => bytes, responseDeserialize: (bytes) => bytes };
 }

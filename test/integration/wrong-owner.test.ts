@@ -32,7 +32,7 @@ function runningOf(node: SimNode | undefined): RunningNode {
   return node.running;
 }
 
-/** The roles: `behind` thinks that `from` serves the shard, while `to`, the leader, does. */
+/** `behind` has a stale map with `from` as primary. The actual primary is `to`, the leader. */
 type Disagreement = {
   readonly shard: ShardId;
   readonly key: Uint8Array;
@@ -203,7 +203,7 @@ describe("a node that receives a forwarded request", () => {
     }
   });
 
-  it("tells a client that routed by the old epoch about the new one", () => {
+  it("returns STALE_EPOCH and the new primary to a client with an old epoch", () => {
     const { key, shard, from, to, behind } = disagree();
     const old = stateOf(behind).shards[shard]?.epoch ?? 0;
     const response = responseOf(send(from, getOf(key), { mayForward: true, epoch: old }));

@@ -57,7 +57,7 @@ it("neither removes nor restores a link when an unchanged policy is applied", as
   await cache.admin.removeLink("ap");
 });
 
-it("spares items without a TTL in a gap, even if they get one later", async () => {
+it("keeps items without a TTL in a gap, even if they get one later", async () => {
   await redis.select(2);
   const fields = Array.from({ length: 2000 }, (_, at) => [`field-${at}`, "value"]).flat();
   const carts = ["small", "large", "touched", "changed"];

@@ -34,7 +34,7 @@ async function untilIdle(one: LinkWorker): Promise<void> {
   });
 }
 
-/** Also makes sure that the worker knows the target's latest namespaces. */
+/** Restarts the worker, which also reloads the target's namespaces. */
 async function restartWorker(): Promise<void> {
   await worker.close();
   worker = await LinkWorker.start(options, quiet);

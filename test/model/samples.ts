@@ -29,7 +29,7 @@ export function anyConfig(): fc.Arbitrary<NamespaceConfig> {
       nearMaxTtlMs: fc.integer({ min: 1, max: limits.ttlMsMax }),
     })
     .map((config) => ({
-      // Bytes of the first version lack all later settings.
+      // The first version's encoding lacks all later settings.
       ...defaultNamespaceConfig,
       ...config,
       ttlMaxMs: config.ttlMaxMs === 0 ? 0 : Math.max(config.ttlMaxMs, config.ttlDefaultMs),
@@ -182,7 +182,7 @@ export function anyRecord(): fc.Arbitrary<DataRecord> {
   );
 }
 
-/** Items as catch-up carries them. */
+/** Items as transferred during catch-up. */
 export function anyItemCopy(): fc.Arbitrary<ItemCopy> {
   return fc.record({
     namespace: namespace(),

@@ -80,7 +80,7 @@ describe("settings", () => {
 });
 
 describe("errors", () => {
-  it("take outcome and retryability from the table unless told otherwise", () => {
+  it("take outcome and retryability from the table unless overridden", () => {
     const plain = new CacheError("OUT_OF_MEMORY", "full");
     expect([plain.outcome, plain.retryable, plain.details]).toEqual(["refused", false, undefined]);
     const worse = new CacheError("NO_PRIMARY", "gone", { outcome: "indeterminate", details: 7 });

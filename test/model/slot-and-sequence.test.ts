@@ -41,7 +41,7 @@ describe("slots", () => {
     expect(slot("}foo{bar}")).toBe(slot("bar"));
   });
 
-  it("are the same for a text as for its UTF-8", () => {
+  it("are the same for a string as for its UTF-8 bytes", () => {
     const texts = fc.oneof(fc.string(), fc.string({ unit: "binary" }), fc.constant("a{bé}c"));
     fc.assert(fc.property(texts, (text) => slotOfText(text) === slot(text)));
   });

@@ -1,4 +1,5 @@
-// Published tables, read from the catalog, match PostgreSQL's own view, which would wait for locks.
+// The published tables read from the catalog must match pg_publication_tables, which the worker
+// avoids because it waits for locks.
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { snapshotOf } from "../../src/origin/catalogue.js";
 import { Database } from "../../src/postgres/database.js";
@@ -6,7 +7,7 @@ import { loadPg } from "../../src/postgres/packages.js";
 import { noPostgres, OwnPostgres, postgresPrograms } from "./own-postgres.js";
 
 const isMissing = postgresPrograms() === undefined;
-if (isMissing) process.stderr.write(`skipped: pictures of catalogues; ${noPostgres}\n`);
+if (isMissing) process.stderr.write(`skipped: schema snapshot tests; ${noPostgres}\n`);
 
 const setup = `
   CREATE SCHEMA shop;
@@ -31,7 +32,7 @@ const contents = [
   "FOR TABLE parent, parts_1, shop.parts_2",
   "FOR TABLE shop.parts_2b, parts, parts_1",
 ];
-/** Since version 15. */
+/** Syntax that needs PostgreSQL 15. */
 const newer = [
   "FOR TABLES IN SCHEMA shop",
   "FOR TABLES IN SCHEMA public",

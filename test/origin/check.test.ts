@@ -7,7 +7,7 @@ import { eventually } from "../eventually.js";
 import { noPostgres, OwnPostgres, postgresPrograms } from "./own-postgres.js";
 
 const isMissing = postgresPrograms() === undefined;
-if (isMissing) process.stderr.write(`skipped: checks of origins; ${noPostgres}\n`);
+if (isMissing) process.stderr.write(`skipped: origin check tests; ${noPostgres}\n`);
 
 /** No cache will respond, so waiting long for one is pointless. */
 const check: typeof checkOrigin = (origin, options) =>

@@ -8,7 +8,7 @@ import { type OneNode, startOneNode } from "../server/one-node.js";
 import { noPostgres, OwnPostgres, postgresPrograms } from "./own-postgres.js";
 
 const isMissing = postgresPrograms() === undefined;
-if (isMissing) process.stderr.write(`skipped: situations of other tools; ${noPostgres}\n`);
+if (isMissing) process.stderr.write(`skipped: change capture edge cases; ${noPostgres}\n`);
 
 /** Stored out of line, so that an UPDATE does not log it again. */
 const long = "x".repeat(200);
@@ -109,7 +109,7 @@ describe.skipIf(isMissing)("a worker", () => {
     [["items/1", "items/31"], "gets another key", ["UPDATE items SET id = 31 WHERE id = 3"]],
     [
       ["items/4"],
-      "changes in a part of a transaction, while others are undone",
+      "changes in a subtransaction, while another is rolled back",
       [
         "BEGIN; UPDATE items SET n = 1 WHERE id = 5; SAVEPOINT a",
         "UPDATE items SET n = 2 WHERE id = 4; SAVEPOINT b; UPDATE items SET n = 3; ROLLBACK TO b",
@@ -118,7 +118,7 @@ describe.skipIf(isMissing)("a worker", () => {
     ],
     [
       ["items/6"],
-      "was changed elsewhere, and came by replication",
+      "changes under a replication origin",
       [
         "SELECT pg_replication_origin_session_setup('elsewhere')",
         "UPDATE items SET n = 4 WHERE id = 6",

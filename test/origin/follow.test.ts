@@ -10,7 +10,7 @@ import { noPostgres, OwnPostgres, postgresPrograms } from "./own-postgres.js";
 type User = { readonly id: number; readonly org_id: number; readonly name: string };
 
 const isMissing = postgresPrograms() === undefined;
-if (isMissing) process.stderr.write(`skipped: workers of origins; ${noPostgres}\n`);
+if (isMissing) process.stderr.write(`skipped: origin worker tests; ${noPostgres}\n`);
 
 describe.skipIf(isMissing)("a worker", () => {
   let postgres: OwnPostgres;
@@ -106,7 +106,7 @@ describe.skipIf(isMissing)("a worker", () => {
         expect(worker.status()).toMatchObject(expected);
       });
     await untilFailing("publication holdfast does not exist");
-    // PostgreSQL has no publication by which it could read this.
+    // PostgreSQL cannot decode this change, since no publication exists yet.
     await postgres.sql("UPDATE users SET name = 'between' WHERE id = 36");
     await postgres.sql("CREATE PUBLICATION holdfast");
     await untilFailing('"users" is not in the publication');

@@ -8,12 +8,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import pg from "pg";
 
-/** Folders where packages put the server, with a folder for each version. */
+/** Installation directories, each with a subdirectory per version. */
 const homes = ["/usr/lib/postgresql", "/usr/local/lib/postgresql", "/opt/homebrew/opt"];
 
 /**
- * The folder with the server's programs: POSTGRES_BIN, or that of the newest installed version;
- * undefined = it is not installed.
+ * The server's bin directory: POSTGRES_BIN, or that of the newest installed version. Undefined if
+ * PostgreSQL is not installed.
  */
 export function postgresPrograms(): string | undefined {
   const { POSTGRES_BIN: chosen } = process.env;
@@ -32,7 +32,7 @@ export function postgresPrograms(): string | undefined {
 /** The message shown when the server is required but not installed. */
 export const noPostgres = "PostgreSQL is not installed (apt-get install postgresql)";
 
-/** A pool whose server may crash. A connection that is in use emits its error itself. */
+/** A pool that tolerates server crashes. Checked-out connections need their own error handler. */
 export function crashTolerantPool(config: pg.PoolConfig): pg.Pool {
   const ignore = () => undefined;
   return new pg.Pool(config).on("error", ignore).on("connect", (one) => one.on("error", ignore));
@@ -121,7 +121,7 @@ export class OwnPostgres implements AsyncDisposable {
     return `postgres://holdfast@127.0.0.1:${this.port}/postgres`;
   }
 
-  /** Starts the server on its data. */
+  /** Starts the server on its existing data directory. */
   async begin(): Promise<void> {
     const settings = {
       listen_addresses: "127.0.0.1",
@@ -180,7 +180,7 @@ export class OwnPostgres implements AsyncDisposable {
     return client;
   }
 
-  /** Ends the server at once, as a crash does. */
+  /** Stops the server immediately, simulating a crash. */
   async crash(): Promise<void> {
     const server = this.#server;
     this.#client = undefined;

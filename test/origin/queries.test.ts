@@ -19,7 +19,7 @@ import { type OneNode, startOneNode } from "../server/one-node.js";
 import { noPostgres, OwnPostgres, postgresPrograms } from "./own-postgres.js";
 
 const isMissing = postgresPrograms() === undefined;
-if (isMissing) process.stderr.write(`skipped: workers for cached queries; ${noPostgres}\n`);
+if (isMissing) process.stderr.write(`skipped: query caching worker tests; ${noPostgres}\n`);
 
 const setup = `
   CREATE SCHEMA shop;

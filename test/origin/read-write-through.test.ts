@@ -17,7 +17,7 @@ import { noPostgres, OwnPostgres, postgresPrograms } from "./own-postgres.js";
 type User = { readonly id: number; readonly org_id?: number | null; readonly name: string };
 
 const isMissing = postgresPrograms() === undefined;
-if (isMissing) process.stderr.write(`skipped: reads and writes through a table; ${noPostgres}\n`);
+if (isMissing) process.stderr.write(`skipped: read/write-through tests; ${noPostgres}\n`);
 
 let node: OneNode;
 let cache: CacheClient;

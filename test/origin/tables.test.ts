@@ -9,7 +9,7 @@ import { type OneNode, startOneNode } from "../server/one-node.js";
 import { noPostgres, OwnPostgres, postgresPrograms } from "./own-postgres.js";
 
 const isMissing = postgresPrograms() === undefined;
-if (isMissing) process.stderr.write(`skipped: tables that change; ${noPostgres}\n`);
+if (isMissing) process.stderr.write(`skipped: schema change tests; ${noPostgres}\n`);
 
 const setup = `
   CREATE TYPE mood AS ENUM ('good', 'bad');
@@ -32,7 +32,7 @@ describe.skipIf(isMissing)("a worker", () => {
   let worker: OriginWorker;
 
   beforeAll(async () => {
-    // Without a standby, nothing could confirm commits for the servers of these names.
+    // There is no standby, so commits must not wait for one.
     const settings = { synchronous_standby_names: "*", synchronous_commit: "local" };
     [postgres, node] = await Promise.all([OwnPostgres.start(settings), startOneNode()]);
     cache = await connect({ endpoints: [node.address] });
@@ -85,7 +85,7 @@ describe.skipIf(isMissing)("a worker", () => {
     expect(await changing().get("any")).toBe("kept");
   });
 
-  it("leaves all items alone when a table gets a partition without rows", async () => {
+  it("invalidates nothing when an empty partition is added", async () => {
     const slots = async () => await postgres.sql("SELECT slot_name FROM pg_replication_slots");
     const [before] = await slots();
     await changing().set("any", "kept");

@@ -21,7 +21,7 @@ import { freePort } from "../support/port-block.js";
 import { noPostgres, OwnPostgres, postgresPrograms } from "./own-postgres.js";
 
 const isMissing = postgresPrograms() === undefined;
-if (isMissing) process.stderr.write(`skipped: writes that a table gets later; ${noPostgres}\n`);
+if (isMissing) process.stderr.write(`skipped: write-behind tests; ${noPostgres}\n`);
 
 let postgres: OwnPostgres;
 beforeAll(async () => {
@@ -183,24 +183,24 @@ describe.skipIf(isMissing)("rows in a batch", () => {
   });
 
   it.each([
-    ["can wait", "place int NOT NULL UNIQUE DEFERRABLE"],
-    ["may be empty", "place int UNIQUE"],
-    ["can do neither, and are told so", "place int NOT NULL UNIQUE"],
-  ])("exchange unique values that %s", async (what, column) => {
+    ["are deferrable", "place int NOT NULL UNIQUE DEFERRABLE"],
+    ["are nullable", "place int UNIQUE"],
+    ["are neither: the conflict is reported", "place int NOT NULL UNIQUE"],
+  ])("swap unique values that %s", async (what, column) => {
     await postgres.sql(`
       DROP TABLE IF EXISTS public.ranks;
       CREATE TABLE public.ranks (id text PRIMARY KEY, ${column});
       INSERT INTO public.ranks VALUES ('a', 1), ('b', 2), ('c', 3), ('d', 4), ('e', 5)`);
     await using database = new Database(await loadPg(), postgres.url, 1);
     const source = await sourceOf(database, "ranks");
-    // The last row needs a value that no row frees, which also blocks the row that waits for it.
+    // Row f needs a value that no row frees, so it is always rejected.
     const wanted = { a: 2, b: 3, c: 1, f: 5, d: 9 };
     const rows = Object.entries(wanted).map(([id, place]) => put(id, { place }));
     const { refused } = await source.flush(`ranks ${what}`, batchOf(1, ...rows), signal);
     const result = await postgres.sql<{ text: string }>(
       "SELECT string_agg(id || place, ' ' ORDER BY id) AS text FROM public.ranks",
     );
-    const isReported = what.includes("told");
+    const isReported = what.includes("reported");
     expect(result).toEqual([{ text: isReported ? "a1 b2 c3 d9 e5" : "a2 b3 c1 d9 e5" }]);
     expect(refused).toHaveLength(isReported ? 4 : 1);
     const reason = "unique conflict on place with b, which conflicts with another row";

@@ -42,7 +42,7 @@ function read(store: Checkpoints, max = Number.POSITIVE_INFINITY) {
 
 const summaryOf = ({ summary }: Checkpoints) => summary && Buffer.from(summary).toString();
 
-it("reads parts back in reverse order", async () => {
+it("reads the summary on opening, and then the other parts in order", async () => {
   expect(summaryOf(await openCheckpoints(folder))).toBeUndefined();
   expect(await write("one", "two".repeat(100_000), "the summary")).toBeUndefined();
   const store = await openCheckpoints(folder);

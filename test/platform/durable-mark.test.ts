@@ -27,7 +27,7 @@ it("returns the last written number", () => {
   mark.close();
 });
 
-it("returns nothing after a torn write", () => {
+it("returns 0 after a torn write", () => {
   truncateSync(path, 11);
   expect(readAgain()).toBe(0);
 });

@@ -37,7 +37,7 @@ function readBack(files: JournalDirectory, ...parts: Uint8Array[]): Promise<[num
   });
 }
 
-it("creates nothing until it is used, and shows its files to the next process", async () => {
+it("creates nothing until it is used, and lists its files after a restart", async () => {
   const files = new JournalDirectory(data, 0);
   expect(existsSync(join(data, "journal"))).toBe(false);
   const [first, second] = [files.create(), files.create()];
@@ -54,7 +54,7 @@ it("creates nothing until it is used, and shows its files to the next process", 
   expect(bytes).toEqual(Uint8Array.of(2, 3));
 });
 
-it("leaves the reserve to the Raft log", () => {
+it("reserves disk space for the Raft log", () => {
   expect(() => new JournalDirectory(data, 2 ** 60).create()).toThrow("nearly full");
 });
 

@@ -46,7 +46,7 @@ describe("the log sink", () => {
     rmSync(directory, { recursive: true, force: true });
   });
 
-  it("keeps the order of lines, whether they are written meanwhile or by the last flush", async () => {
+  it("keeps lines in order across background writes and the final flush", async () => {
     const file = join(directory, "log");
     const sink = sinkOn(file);
     const lines = Array.from({ length: 5000 }, (_, at) => `${at} ${"x".repeat(at % 50)}\n`);

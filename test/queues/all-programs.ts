@@ -1,4 +1,4 @@
-// The real programs that must work on Holdfast as they do on Redis, and the database that they get.
+// The queue libraries that must behave as on Redis, and the database that they use.
 
 import { setTimeout as delay } from "node:timers/promises";
 import type { CacheClient } from "../../src/sdk/index.js";

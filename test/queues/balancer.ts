@@ -5,7 +5,7 @@ import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 
 export class Balancer implements AsyncDisposable {
-  /** The ports on loopback that get new connections. */
+  /** The loopback ports of the backends. */
   ports: readonly number[];
   readonly #server = createServer({ noDelay: true }, (client) => void this.#join(client));
   readonly #clients = new Set<Socket>();

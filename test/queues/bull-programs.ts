@@ -8,7 +8,7 @@ import { until } from "../eventually.js";
 import type { Program } from "./program.js";
 
 const concurrency = 4;
-/** A job whose reply was lost with a connection is found again sooner than by default. */
+/** Detect stalled jobs sooner than by default, since a disconnect can lose a fetched job. */
 const stalling = { lockDuration: 15_000, stalledInterval: 5000, maxStalledCount: 100 };
 const repeatMs = 2000;
 
@@ -20,7 +20,7 @@ function optionsOf(job: number) {
   return { jobId: `job-${job}`, ...kinds[job % kinds.length] } satisfies JobsOptions;
 }
 
-/** Retries a repeatable action, since a busy machine can have unplanned failovers. */
+/** Retries an idempotent action, since a busy machine can have unplanned failovers. */
 function persistently<T>(act: () => Promise<T>): Promise<T> {
   return act().catch(act).catch(act);
 }
@@ -83,7 +83,7 @@ export const bullmq: Program = {
       },
       async verify() {
         const before = repeats;
-        await until("the repeated job comes again", () => repeats > before);
+        await until("the repeated job runs again", () => repeats > before);
         await until("each job has its event", () => [...added].every((id) => completed.has(id)));
         assert.deepEqual(wrongFlows, [], "parents that ran without all their children");
         assert.deepEqual(reasonsOf(await queue.getFailed()), []);
@@ -119,7 +119,7 @@ export const bull: Program = {
       },
       async verify() {
         const before = { repeats, events };
-        await until("the repeated job comes again, with its event", () => {
+        await until("the repeated job runs again, with its event", () => {
           return repeats > before.repeats && events > before.events;
         });
         assert.deepEqual(reasonsOf(await queue.getFailed()), []);

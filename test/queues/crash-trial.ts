@@ -1,5 +1,5 @@
 // BullMQ adds and processes jobs while all nodes of a real cluster are killed at once, repeatedly.
-// Every acknowledged job must be done in the end.
+// Every acknowledged job must eventually complete.
 
 import { setTimeout as delay } from "node:timers/promises";
 import { Queue, Worker } from "bullmq";
@@ -19,7 +19,7 @@ export type CrashTrial = {
 const producers = 16;
 /** Jobs that must be acknowledged between two crashes. */
 const jobsPerRound = 300;
-/** Milliseconds without a finished job after which the open ones count as lost. */
+/** Pending jobs count as lost after this long without progress. */
 const timeoutMs = 45_000;
 
 export async function crashTrial(

@@ -10,7 +10,7 @@ export type Account = {
   unsure: number;
   /** The number of duplicate job executions. */
   repeated: number;
-  /** Jobs that were added, and are not done. */
+  /** Jobs that were added but have not completed. */
   readonly open: Set<number>;
   readonly errors: string[];
 };
@@ -22,7 +22,7 @@ function emptyAccount(): Account {
 export class JobLedger implements AsyncDisposable {
   readonly program: Program;
   #account = emptyAccount();
-  /** By the number of the job. */
+  /** Indexed by job number. */
   readonly #jobs: { readonly account: Account; isDone: boolean }[] = [];
   readonly #running: Promise<RunningProgram>;
 
@@ -34,7 +34,7 @@ export class JobLedger implements AsyncDisposable {
     });
   }
 
-  /** Begins the account of a stage. Jobs count for the stage in which they were added. */
+  /** Starts a new stage. Each job counts towards the stage in which it was added. */
   beginStage(): Account {
     this.#account = emptyAccount();
     return this.#account;
@@ -67,7 +67,7 @@ export class JobLedger implements AsyncDisposable {
 
   #done(job: number): void {
     const entry = this.#jobs[job];
-    if (entry === undefined) throw new Error(`${this.program.name} did job ${job}, which is none`);
+    if (entry === undefined) throw new Error(`${this.program.name} ran unknown job ${job}`);
     if (entry.isDone) entry.account.repeated++;
     entry.isDone = true;
     entry.account.open.delete(job);

@@ -1,5 +1,5 @@
-// Celery, RQ and Sidekiq, as Debian has them: a worker, and a producer that reads a job's number
-// from each line and answers "added N" or "unsure N". Workers write "done N".
+// Debian's Celery, RQ and Sidekiq, each as a worker and a producer. The producer reads one job
+// number per line and prints "added N" or "unsure N". The worker prints "done N".
 
 import { type ChildProcessWithoutNullStreams, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
@@ -38,7 +38,7 @@ function processProgram({ needs, worker, producer, ...described }: Processes): P
       let isEnding = false;
       const launch = ([program, ...args]: CommandLine): ChildProcessWithoutNullStreams => {
         const child = spawn(program, args, { cwd: folder, env, detached: true });
-        // Workers have child processes, none of which exits with this one.
+        // A worker's child processes would outlive it, so kill the whole process group.
         const endGroup = (): void => {
           process.off("exit", endGroup);
           try {

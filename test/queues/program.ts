@@ -1,6 +1,6 @@
-// A real program that keeps its jobs or messages in Redis, as the checks of this folder drive it.
+// The test interface to a real program that stores its jobs or messages in Redis.
 
-/** What a program reports about its work. */
+/** Callbacks for a program's progress. */
 export type Reports = {
   /** A worker has done the job, or a client has received the message. */
   done(job: number): void;
@@ -11,11 +11,11 @@ export type Reports = {
 export type RunningProgram = AsyncDisposable & {
   /** Rejects if the outcome of the submission is unknown. */
   add(job: number): Promise<void>;
-  /** Checks what else the program offers, once all jobs are done. @throws {Error} if it is wrong */
+  /** Checks the program's other features once all jobs are done. @throws {Error} on failure */
   verify?(): Promise<void>;
 };
 
-/** Where a program finds Redis. */
+/** A Redis server and database. */
 export type RedisAddress = { readonly host: string; readonly port: number; readonly db: number };
 
 export type Program = {
@@ -28,7 +28,7 @@ export type Program = {
   readonly bearsRestarts?: boolean;
   /** Whether it is notified of jobs only while it is connected. */
   readonly isSubscriber?: boolean;
-  /** What has to be installed first; undefined = nothing. */
+  /** The name of a required package that is not installed, if any. */
   missing?(): string | undefined;
   start(address: RedisAddress, reports: Reports): Promise<RunningProgram>;
 };

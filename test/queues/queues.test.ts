@@ -25,7 +25,7 @@ afterAll(() => listener[Symbol.asyncDispose]());
 
 describe.concurrent("each program", () => {
   for (const program of allPrograms) {
-    // It blocks this process, so it comes before the node starts.
+    // This check blocks the event loop, so run it before the node starts.
     const missing = program.missing?.();
     it(`runs every job once: ${program.name}`, async ({ expect, skip }) => {
       if (missing !== undefined) skip(`${missing} is not installed`);

@@ -14,9 +14,9 @@ import type { Program } from "./program.js";
 
 const nodes = ["n1", "n2", "n3"];
 const pauseMs = 150;
-/** Milliseconds of work before and after a fault. */
+/** How long a killed node stays down, and how long the load continues after a stage. */
 const calmMs = 2000;
-/** Milliseconds without a finished job after which the open ones count as lost. */
+/** Pending jobs count as lost after this long without progress. */
 const timeoutMs = 45_000;
 
 type Stage = {
@@ -70,7 +70,7 @@ async function check({ basePort, only }: BenchOptions): Promise<BenchResult> {
   try {
     for (const stage of stages) rows.push(...(await runStage(stage, ledgers)));
     const text = rows.map(lineOf).join("\n");
-    if (rows.some(isBroken)) throw new Error(`a promise was broken:\n${text}`);
+    if (rows.some(isBroken)) throw new Error(`a guarantee was violated:\n${text}`);
     for (const ledger of ledgers) await ledger.verify();
     return { versions: {}, text, record: { rows: rows.map(recordOf) } };
   } finally {

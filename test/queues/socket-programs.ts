@@ -53,7 +53,7 @@ function socketProgram(name: string, isSubscriber: boolean, adapterOf: AdapterOf
           sender.server.to("room").emit("job", job);
         },
         async verify() {
-          // It asks Redis how many servers will answer.
+          // The adapter queries Redis for the number of servers to wait for.
           const sockets = await sender.server.in("room").fetchSockets();
           assert.equal(sockets.length, 1, "sockets of all servers");
         },

@@ -193,7 +193,7 @@ describe("R10", () => {
       others++;
       const groups = new Set(world.begun().map((voters) => textOf(voters ?? [])));
       expect([...groups], `seed ${seed}`).toHaveLength(1);
-      expect(groups.has(""), `seed ${seed} founds nothing`).toBe(false);
+      expect(groups.has(""), `seed ${seed} never bootstraps`).toBe(false);
     }
     expect(others).toBeGreaterThan(300);
   });

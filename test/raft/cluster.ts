@@ -1,5 +1,5 @@
-// A small group of nodes under one clock, with a network that loses nothing unless told to: for
-// tests of single rules and for the scenarios. Deterministic: nodes act in order of their names.
+// A small Raft group with one clock and a lossless network by default, for rule tests and
+// scenarios. Deterministic: nodes act in the order in which they were added.
 
 import { GroupChecker } from "../../jepsen-like/invariants/raft-group.js";
 import { utf8 } from "../../src/base/bytes.js";
@@ -26,11 +26,11 @@ export class Cluster {
   readonly nodes = new Map<string, SimNode>();
   readonly checker = new GroupChecker();
   now: Instant = instant(0);
-  /** Sent and not delivered, in order. */
+  /** In-flight messages, oldest first. */
   network: RaftMessage[] = [];
   /** Decides at delivery whether a message is dropped. */
   lost: (message: RaftMessage) => boolean = () => false;
-  /** Sees every message at its delivery, also a lost one. */
+  /** Called for every message at delivery, including dropped ones. */
   watch: (message: RaftMessage, lost: boolean) => void = () => undefined;
   readonly #cut = new Set<string>();
 
@@ -113,11 +113,11 @@ export class Cluster {
     }
   }
 
-  /** Delivers until nothing is in progress any more. */
+  /** Delivers messages until the network is idle. */
   run(): void {
     this.settle();
     for (let guard = 0; this.network.length > 0; guard++) {
-      if (guard > 100_000) throw new Error("the network does not come to rest");
+      if (guard > 100_000) throw new Error("the network never becomes idle");
       this.deliverNext();
     }
   }
@@ -151,7 +151,7 @@ export class Cluster {
     }
   }
 
-  /** Advances time for the named nodes; what they send stays in progress. */
+  /** Advances time for the named nodes without delivering their messages. */
   lapse(ms: number, names: readonly string[]): void {
     const end = after(this.now, ms);
     while (this.now < end) {

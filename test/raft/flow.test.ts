@@ -171,7 +171,7 @@ describe("caps", () => {
     expect(only(node.ack("n2", 2), "append", "n2")[0]?.entries).toMatchObject([{ index: 3 }]);
   });
 
-  it("hands out at most maxCommittedPerTake entries to apply at once", () => {
+  it("returns at most maxCommittedPerTake entries to apply at once", () => {
     const node = new SingleNode({ config: { maxCommittedPerTake: 10 } });
     node.lead();
     for (let i = 0; i < 35; i++) node.raft.propose([utf8(`w${i}`)], node.now);

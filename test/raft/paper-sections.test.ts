@@ -1,5 +1,5 @@
-// §§5–7 of the Raft paper beyond Figure 2, sentence by sentence; the sentence is the
-// test's name. Quorums of joint configurations (§6) are in quorum.test.ts.
+// The behaviour that §§5–7 of the Raft paper require beyond Figure 2. Quorums of joint
+// configurations (§6) are in quorum.test.ts.
 
 import { describe, expect, it } from "vitest";
 import { utf8 } from "../../src/base/bytes.js";
@@ -26,13 +26,13 @@ function groupWithLogs(logs: Readonly<Record<string, readonly number[]>>, hardTe
 }
 
 describe("§5.1 Raft basics", () => {
-  it("if one server's current term is smaller than the other's, then it updates its current term to the larger value", () => {
+  it("adopts a higher term from a peer's message", () => {
     const node = new SingleNode({ term: 2 });
     node.receive("n2", 6, vote([0, 0]));
     expect(node.status.term).toBe(6);
   });
 
-  it("if a candidate or leader discovers that its term is out of date, it immediately reverts to follower state", () => {
+  it("steps down as candidate or leader on a response with a higher term", () => {
     const candidate = new SingleNode();
     candidate.campaign();
     candidate.receive("n2", 2, refused);
@@ -43,7 +43,7 @@ describe("§5.1 Raft basics", () => {
     expect(leader.status).toMatchObject({ role: "follower", term: 2 });
   });
 
-  it("if a server receives a request with a stale term number, it rejects the request", () => {
+  it("answers votes and appends from an old term with its own term, and changes nothing", () => {
     const node = new SingleNode({ term: 5, log: [1] });
     expect(node.receive("n2", 4, vote([9, 4]))).toMatchObject([{ ...refused, term: 5 }]);
     expect(node.receive("n2", 4, append([1, 1], [4]))).toMatchObject([{ term: 5 }]);
@@ -53,12 +53,12 @@ describe("§5.1 Raft basics", () => {
 });
 
 describe("§5.2 Leader election", () => {
-  it("when servers start up, they begin as followers", () => {
+  it("boots as a follower, even with a stored vote for itself", () => {
     expect(new SingleNode().status.role).toBe("follower");
     expect(new SingleNode({ term: 3, votedFor: "n1" }).status.role).toBe("follower");
   });
 
-  it("a server remains in follower state as long as it receives valid RPCs from a leader or candidate", () => {
+  it("does not campaign while heartbeats keep arriving", () => {
     const node = new SingleNode();
     for (let i = 0; i < 20; i++) {
       node.pass(250);
@@ -67,32 +67,32 @@ describe("§5.2 Leader election", () => {
     expect(node.status).toMatchObject({ role: "follower", leader: "n3", term: 1 });
   });
 
-  it("each server will vote for at most one candidate in a given term, on a first-come-first-served basis", () => {
+  it("refuses a second candidate in a term in which it has voted", () => {
     const node = new SingleNode();
     expect(node.receive("n3", 1, vote([0, 0]))).toMatchObject([granted]);
     expect(node.receive("n2", 1, vote([0, 0]))).toMatchObject([refused]);
   });
 
-  it("once a candidate wins an election, it sends heartbeat messages to all of the other servers to establish its authority", () => {
+  it("contacts every voter and learner as soon as it is elected", () => {
     const node = new SingleNode({ learners: ["n4"] });
     expect(receivers(only(node.lead(), "append"))).toEqual(["n2", "n3", "n4"]);
   });
 
-  it("if the leader's term is at least as large as the candidate's current term, then the candidate recognizes the leader as legitimate and returns to follower state", () => {
+  it("abandons its campaign on a heartbeat of the same term", () => {
     const node = new SingleNode();
     node.campaign();
     node.receive("n3", 1, heartbeat);
     expect(node.status).toMatchObject({ role: "follower", leader: "n3" });
   });
 
-  it("if the term in the RPC is smaller than the candidate's current term, then the candidate rejects the RPC and continues in candidate state", () => {
+  it("keeps campaigning and stores nothing on an append from an old term", () => {
     const node = new SingleNode({ term: 4 });
     node.campaign();
     node.receive("n3", 4, append([0, 0], [4]));
     expect(node.status).toMatchObject({ role: "candidate", term: 5, lastIndex: 0 });
   });
 
-  it("election timeouts are chosen randomly from a fixed interval", () => {
+  it("times out at varying moments within the configured range", () => {
     const times = new Set<number>();
     for (let seed = 1; seed <= 30; seed++) {
       const cluster = new Cluster({ seed });
@@ -104,7 +104,7 @@ describe("§5.2 Leader election", () => {
     expect(times.size).toBeGreaterThan(5);
   });
 
-  it("each candidate restarts its randomized election timeout at the start of an election, so that split votes are resolved quickly", () => {
+  it("elects a leader among five simultaneously started nodes, for every seed", () => {
     for (let seed = 1; seed <= 30; seed++) {
       const cluster = new Cluster({ seed, voters: ["n1", "n2", "n3", "n4", "n5"] });
       cluster.pass(2500);
@@ -114,14 +114,14 @@ describe("§5.2 Leader election", () => {
 });
 
 describe("§5.3 Log replication", () => {
-  it("the leader issues AppendEntries RPCs in parallel to each of the other servers", () => {
+  it("sends a proposal to all followers without waiting for any response", () => {
     const node = new SingleNode({ voters: ["n1", "n2", "n3", "n4", "n5"] });
     node.lead();
     for (const name of ["n2", "n3", "n4", "n5"]) node.ack(name, 1);
     expect(receivers(only(node.propose("a"), "append"))).toEqual(["n2", "n3", "n4", "n5"]);
   });
 
-  it("the leader retries AppendEntries RPCs indefinitely until all followers eventually store all log entries", () => {
+  it("catches a follower up after a long partition", () => {
     const cluster = new Cluster();
     cluster.elect("n1");
     cluster.cut("n3");
@@ -132,7 +132,7 @@ describe("§5.3 Log replication", () => {
     expect(cluster.node("n3").words).toHaveLength(50);
   });
 
-  it("a log entry is committed once the leader that created the entry has replicated it on a majority of the servers", () => {
+  it("commits an entry of its term when three of five voters have it", () => {
     const node = new SingleNode({ voters: ["n1", "n2", "n3", "n4", "n5"] });
     node.lead();
     node.ack("n2", 1);
@@ -141,7 +141,7 @@ describe("§5.3 Log replication", () => {
     expect(node.status.commitIndex).toBe(1);
   });
 
-  it("this also commits all preceding entries in the leader's log, including entries created by previous leaders", () => {
+  it("commits and applies inherited entries together with its first own entry", () => {
     const node = new SingleNode({ log: [1, 1, 2] });
     node.lead();
     node.ack("n2", 4);
@@ -149,7 +149,7 @@ describe("§5.3 Log replication", () => {
     expect(node.node.words).toEqual(["1/1", "2/1", "3/2"]);
   });
 
-  it("the leader includes the highest index it knows to be committed in future AppendEntries RPCs (including heartbeats)", () => {
+  it("announces a new commit index immediately, and again in heartbeats", () => {
     const node = new SingleNode();
     node.lead();
     // Sent immediately, not with the next heartbeat.
@@ -157,7 +157,7 @@ describe("§5.3 Log replication", () => {
     expect(only(node.pass(100), "heartbeat", "n2")).toMatchObject([{ commitIndex: 1 }]);
   });
 
-  it("once a follower learns that a log entry is committed, it applies the entry to its local state machine (in log order)", () => {
+  it("applies committed commands on every node in the order proposed", () => {
     const cluster = new Cluster();
     cluster.elect("n1");
     cluster.propose("n1", "a", "b");
@@ -167,7 +167,7 @@ describe("§5.3 Log replication", () => {
     for (const node of cluster.nodes.values()) expect(node.words).toEqual(["a", "b", "c"]);
   });
 
-  it("a leader never overwrites or deletes entries in its log (Leader Append-Only)", () => {
+  it("keeps its log as leader when it receives a conflicting append (Leader Append-Only)", () => {
     const node = new SingleNode({ log: [1, 1] });
     node.lead();
     node.propose("a");
@@ -177,7 +177,7 @@ describe("§5.3 Log replication", () => {
     expect(node.status).toMatchObject({ role: "leader", droppedMessages: 1 });
   });
 
-  it("when rejecting an AppendEntries request, the follower can include the term of the conflicting entry and the first index it stores for that term; one RPC will be required for each term with conflicting entries, rather than one RPC per entry", () => {
+  it("repairs 50 conflicting entries of one term with at most two rejections", () => {
     const long = Array.from({ length: 50 }, () => 2);
     const cluster = groupWithLogs({ n1: [1, 1, 3], n2: [1, 1, 3], n3: [1, 1, ...long] }, 3);
     cluster.cut("n3");
@@ -192,7 +192,7 @@ describe("§5.3 Log replication", () => {
     expect(rejected).toBeLessThanOrEqual(2);
   });
 
-  it("when the leader comes to power, the logs of followers may differ in any of the ways of Figure 7; the leader forces the followers' logs to duplicate its own", () => {
+  it("converges the divergent logs of Figure 7 on the new leader's log", () => {
     const cluster = groupWithLogs(
       {
         n1: [1, 1, 1, 4, 4, 5, 5, 6, 6, 6],
@@ -222,19 +222,19 @@ describe("§5.3 Log replication", () => {
 });
 
 describe("§5.4 Safety", () => {
-  it("if the logs have last entries with different terms, then the log with the later term is more up-to-date", () => {
+  it("compares a candidate's last term before its log length", () => {
     const node = new SingleNode({ log: [1, 1, 1, 2] });
     expect(node.receive("n2", 4, vote([9, 1]))).toMatchObject([refused]);
     expect(node.receive("n2", 5, vote([1, 3]))).toMatchObject([granted]);
   });
 
-  it("if the logs end with the same term, then whichever log is longer is more up-to-date", () => {
+  it("refuses a candidate with the same last term but a shorter log", () => {
     const node = new SingleNode({ log: [1, 2, 2] });
     expect(node.receive("n2", 4, vote([2, 2]))).toMatchObject([refused]);
     expect(node.receive("n2", 5, vote([3, 2]))).toMatchObject([granted]);
   });
 
-  it("Raft never commits log entries from previous terms by counting replicas (Figure 8)", () => {
+  it("leaves an inherited entry uncommitted even when a majority has it (Figure 8)", () => {
     const node = new SingleNode({ voters: ["n1", "n2", "n3", "n4", "n5"], log: [1, 2], term: 3 });
     node.lead();
     node.ack("n2", 2);
@@ -248,7 +248,7 @@ describe("§5.4 Safety", () => {
 });
 
 describe("§5.5 Follower and candidate crashes", () => {
-  it("if the crashed server restarts, then the RPC will complete successfully", () => {
+  it("delivers missed entries to a follower after its restart", () => {
     const cluster = new Cluster();
     cluster.elect("n1");
     cluster.crash("n3");
@@ -259,7 +259,7 @@ describe("§5.5 Follower and candidate crashes", () => {
     expect(cluster.node("n3").words).toEqual(["a"]);
   });
 
-  it("Raft RPCs are idempotent, so this causes no harm", () => {
+  it("answers a duplicate append identically, and stores and applies it only once", () => {
     const node = new SingleNode({ log: [1] });
     const body = append([1, 1], [1, 1], 2);
     const first = node.receive("n2", 1, body);
@@ -270,7 +270,7 @@ describe("§5.5 Follower and candidate crashes", () => {
 });
 
 describe("§6 Cluster membership changes", () => {
-  it("servers disregard RequestVote RPCs when they believe a current leader exists: it does not update its term or grant its vote", () => {
+  it("ignores a higher-term vote request shortly after a heartbeat", () => {
     const node = new SingleNode();
     node.receive("n2", 1, heartbeat);
     node.pass(275);
@@ -278,14 +278,14 @@ describe("§6 Cluster membership changes", () => {
     expect(node.status).toMatchObject({ term: 1, votedFor: undefined });
   });
 
-  it("within the minimum election timeout of hearing from a current leader (and not later)", () => {
+  it("grants votes again once the leader has been silent for the shortest election timeout", () => {
     const node = new SingleNode();
     node.receive("n2", 1, heartbeat);
     node.pass(300);
     expect(node.receive("n3", 9, vote([9, 9]))).toMatchObject([granted]);
   });
 
-  it("new servers join the cluster as non-voting members (the leader replicates log entries to them, but they are not considered for majorities)", () => {
+  it("sends entries to learners, but commits nothing on their acknowledgements", () => {
     const node = new SingleNode({ voters: ["n1", "n2", "n3"], learners: ["n4", "n5"] });
     node.lead();
     node.ack("n4", 1);
@@ -296,7 +296,7 @@ describe("§6 Cluster membership changes", () => {
     expect(only(node.propose("a"), "append", "n4")).toHaveLength(1);
   });
 
-  it("a server always uses the latest configuration in its log, regardless of whether the entry is committed", () => {
+  it("applies a membership change on append, and reverts it on truncation", () => {
     const node = new SingleNode();
     node.lead();
     node.ack("n2", 1);
@@ -323,13 +323,13 @@ function chunk(offset: number, length: number, state = "abcdefgh"): MessageOf<"s
 }
 
 describe("§7 Log compaction (Figure 13: InstallSnapshot RPC)", () => {
-  it("1. Reply immediately if term < currentTerm", () => {
+  it("1. installs nothing from an old term, and responds with its own", () => {
     const node = new SingleNode({ term: 4 });
     expect(node.receive("n2", 3, chunk(0, 100))).toMatchObject([{ term: 4 }]);
     expect(node.node.installs).toBe(0);
   });
 
-  it("2. Create new snapshot file if first chunk (offset is 0)", () => {
+  it("2. restarts the transfer on the first chunk of another snapshot", () => {
     const node = new SingleNode();
     node.receive("n2", 3, chunk(0, 4));
     // Chunks of different snapshots must not be mixed.
@@ -338,7 +338,7 @@ describe("§7 Log compaction (Figure 13: InstallSnapshot RPC)", () => {
     expect(node.node.words).toEqual(["ABCDEFGH"]);
   });
 
-  it("3. Write data into snapshot file at given offset", () => {
+  it("3. assembles chunks in order, and requests the missing offset after a gap", () => {
     const node = new SingleNode();
     node.receive("n2", 3, chunk(0, 4));
     expect(node.receive("n2", 3, chunk(8, 100))).toMatchObject([{ nextOffset: 4 }]);
@@ -346,14 +346,14 @@ describe("§7 Log compaction (Figure 13: InstallSnapshot RPC)", () => {
     expect(node.node.words).toEqual(["abcdefgh"]);
   });
 
-  it("4. Reply and wait for more data chunks if done is false", () => {
+  it("4. acknowledges a partial snapshot without installing it", () => {
     const node = new SingleNode();
     const sent = node.receive("n2", 3, chunk(0, 4));
     expect(sent).toMatchObject([{ kind: "snapshotReply", lastIndex: 5, nextOffset: 4 }]);
     expect(node.node.installs).toBe(0);
   });
 
-  it("5. Save snapshot file", () => {
+  it("5. recovers an installed snapshot after a crash", () => {
     const node = new SingleNode();
     const sent = node.receive("n2", 3, chunk(0, 100));
     expect(sent).toMatchObject([{ kind: "appendAccepted", matchIndex: 5 }]);
@@ -363,7 +363,7 @@ describe("§7 Log compaction (Figure 13: InstallSnapshot RPC)", () => {
     expect(node.node.words).toEqual(["abcdefgh"]);
   });
 
-  it("6. If existing log entry has same index and term as snapshot's last included entry, retain log entries following it and reply", () => {
+  it("6. skips the install and keeps its log if that already contains the snapshot's last entry", () => {
     const node = new SingleNode({ log: [1, 1, 2, 2, 2, 2, 2], term: 3 });
     const sent = node.receive("n2", 3, chunk(0, 100));
     expect(sent).toMatchObject([{ kind: "appendAccepted", matchIndex: 5 }]);
@@ -371,14 +371,14 @@ describe("§7 Log compaction (Figure 13: InstallSnapshot RPC)", () => {
     expect(node.node.installs).toBe(0);
   });
 
-  it("7. Discard the entire log", () => {
+  it("7. purges a log that conflicts with the snapshot, in memory and on disk", () => {
     const node = new SingleNode({ log: [1, 1, 1, 1, 1, 1, 1], term: 3 });
     node.receive("n2", 3, chunk(0, 100));
     expect(node.status).toMatchObject({ lastIndex: 5, purgedIndex: 5 });
     expect(node.node.disk.entries.size).toBe(0);
   });
 
-  it("8. Reset state machine using snapshot contents (and load snapshot's cluster configuration)", () => {
+  it("8. replaces its applied state and membership with the snapshot's", () => {
     const node = new SingleNode({ log: [1, 1], commit: 2 });
     expect(node.node.words).toEqual(["1/1", "2/1"]);
     node.receive("n2", 3, chunk(0, 100));
@@ -386,21 +386,21 @@ describe("§7 Log compaction (Figure 13: InstallSnapshot RPC)", () => {
     expect(node.status.membership.learners).toEqual([member("n9")]);
   });
 
-  it("last included index and term support the AppendEntries consistency check for the first log entry following the snapshot", () => {
+  it("checks the first append after an install against the snapshot's position", () => {
     const node = new SingleNode();
     node.receive("n2", 3, chunk(0, 100));
     expect(node.receive("n2", 3, append([5, 3], [3]))).toMatchObject([{ kind: "appendRejected" }]);
     expect(node.receive("n2", 3, append([5, 2], [3]))).toMatchObject([{ matchIndex: 6 }]);
   });
 
-  it("if the follower receives a snapshot that describes a prefix of its log, the entries covered are not applied again", () => {
+  it("answers a snapshot below its commit index without reapplying anything", () => {
     const node = new SingleNode({ log: [1, 1, 1, 1, 1, 1, 1], commit: 6, term: 3 });
     const sent = node.receive("n2", 3, chunk(0, 100));
     expect(sent).toMatchObject([{ kind: "appendAccepted", matchIndex: 6 }]);
     expect(node.node.words).toHaveLength(6);
   });
 
-  it("the leader must send snapshots when it has already discarded the next log entry that it needs to send to a follower", () => {
+  it("falls back to a snapshot for a follower behind the compacted log", () => {
     const node = new SingleNode({ log: [1, 1, 1, 1] });
     node.lead();
     node.ack("n2", 5);

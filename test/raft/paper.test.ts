@@ -1,6 +1,6 @@
-// The Raft paper's Figure 2, sentence by sentence; the sentence is the test's name. (Ongaro,
-// Ousterhout: In Search of an Understandable Consensus Algorithm, extended version.) Where pre-vote
-// or check-quorum precedes a rule, the test goes through it.
+// One test for each rule in Figure 2 of the Raft paper. (Ongaro, Ousterhout: In Search of an
+// Understandable Consensus Algorithm, extended version.) Where pre-vote or check-quorum precedes a
+// rule, the test goes through it.
 
 import { describe, expect, it } from "vitest";
 import { logIndex } from "../../src/model/ids.js";
@@ -10,11 +10,11 @@ import { append, entriesOf, heartbeat, only, receivers, SingleNode, vote } from 
 const granted = { kind: "voteReply", preVote: false, granted: true } as const;
 const refused = { kind: "voteReply", preVote: false, granted: false } as const;
 
-/** A follower whose leader is long gone, so that R5 does not make it ignore vote requests. */
+/** A follower with no leader contact, so that R5 does not make it ignore vote requests. */
 const follower = (given = {}) => new SingleNode({ ...given });
 
 describe("Figure 2, State", () => {
-  it("currentTerm: latest term server has seen (initialized to 0 on first boot, increases monotonically)", () => {
+  it("the term starts at 0 and never decreases", () => {
     const node = follower();
     expect(node.status.term).toBe(0);
     node.receive("n2", 5, heartbeat);
@@ -23,7 +23,7 @@ describe("Figure 2, State", () => {
     expect(node.status.term).toBe(5);
   });
 
-  it("votedFor: candidateId that received vote in current term (or null if none)", () => {
+  it("a vote is recorded, and cleared when the term changes", () => {
     const node = follower();
     expect(node.status.votedFor).toBeUndefined();
     node.receive("n2", 1, vote([0, 0]));
@@ -32,7 +32,7 @@ describe("Figure 2, State", () => {
     expect(node.status.votedFor).toBeUndefined();
   });
 
-  it("log[]: each entry contains command for state machine, and term when entry was received by leader (first index is 1)", () => {
+  it("entries are numbered from 1 and carry the proposing leader's term", () => {
     const node = follower({ voters: ["n1"] });
     node.lead();
     node.propose("a");
@@ -43,7 +43,7 @@ describe("Figure 2, State", () => {
     expect(node.node.words).toEqual(["a"]);
   });
 
-  it("(Updated on stable storage before responding to RPCs)", () => {
+  it("a vote response is held back until the vote is synced", () => {
     const node = follower();
     node.hand("n2", 3, vote([0, 0]));
     expect(only(node.node.begin(), "voteReply")).toEqual([]);
@@ -52,7 +52,7 @@ describe("Figure 2, State", () => {
     expect(only(node.node.finish(), "voteReply")).toMatchObject([{ to: "n2", granted: true }]);
   });
 
-  it("persistent state survives a restart", () => {
+  it("term, vote and log survive a restart", () => {
     const node = follower({ log: [1, 1] });
     node.receive("n2", 3, vote([2, 1]));
     node.node.crash();
@@ -60,7 +60,7 @@ describe("Figure 2, State", () => {
     expect(node.status).toMatchObject({ term: 3, votedFor: "n2", lastIndex: 2 });
   });
 
-  it("commitIndex: index of highest log entry known to be committed (initialized to 0, increases monotonically)", () => {
+  it("the commit index starts at 0 and ignores a lower value from the leader", () => {
     const node = follower({ log: [1, 1, 1] });
     expect(node.status.commitIndex).toBe(0);
     node.receive("n2", 1, append([3, 1], [], 2));
@@ -69,7 +69,7 @@ describe("Figure 2, State", () => {
     expect(node.status.commitIndex).toBe(2);
   });
 
-  it("lastApplied: index of highest log entry applied to state machine (initialized to 0, increases monotonically)", () => {
+  it("the applied index starts at 0 and follows the commit index", () => {
     const node = follower({ log: [1, 1, 1] });
     expect(node.status.appliedIndex).toBe(0);
     node.receive("n2", 1, append([3, 1], [], 2));
@@ -77,13 +77,13 @@ describe("Figure 2, State", () => {
     expect(node.node.words).toEqual(["1/1", "2/1"]);
   });
 
-  it("nextIndex[]: for each server, index of the next log entry to send to that server (initialized to leader last log index + 1)", () => {
+  it("a new leader first probes each follower at the end of its own log", () => {
     const node = follower({ log: [1, 1, 1] });
     const sent = only(node.lead(), "append");
     expect(sent.map(({ prevIndex }) => prevIndex)).toEqual([3, 3]);
   });
 
-  it("matchIndex[]: for each server, index of highest log entry known to be replicated on server (initialized to 0, increases monotonically)", () => {
+  it("a follower's match index starts at 0 and ignores stale acknowledgements", () => {
     const node = follower({ log: [1, 1, 1] });
     node.lead();
     expect(node.status.peers.map(({ matchIndex }) => matchIndex)).toEqual([0, 0]);
@@ -94,7 +94,7 @@ describe("Figure 2, State", () => {
 });
 
 describe("Figure 2, AppendEntries RPC", () => {
-  it("1. Reply false if term < currentTerm", () => {
+  it("1. stores nothing from an old term, and responds with its own", () => {
     const node = follower({ term: 3, log: [1] });
     const sent = node.receive("n2", 2, append([1, 1], [2]));
     expect(only(sent, "appendAccepted")).toEqual([]);
@@ -102,21 +102,21 @@ describe("Figure 2, AppendEntries RPC", () => {
     expect(node.terms).toEqual([1]);
   });
 
-  it("2. Reply false if log doesn't contain an entry at prevLogIndex whose term matches prevLogTerm", () => {
+  it("2. rejects an append whose preceding entry is missing or has another term", () => {
     const node = follower({ log: [1, 2] });
     expect(node.receive("n2", 3, append([2, 3], [3]))).toMatchObject([{ kind: "appendRejected" }]);
     expect(node.receive("n2", 3, append([5, 3], [3]))).toMatchObject([{ kind: "appendRejected" }]);
     expect(node.terms).toEqual([1, 2]);
   });
 
-  it("3. If an existing entry conflicts with a new one (same index but different terms), delete the existing entry and all that follow it", () => {
+  it("3. truncates its log from the first conflict, in memory and on disk", () => {
     const node = follower({ log: [1, 2, 2, 2] });
     node.receive("n2", 3, append([1, 1], [3]));
     expect(node.terms).toEqual([1, 3]);
     expect([...node.node.disk.entries.keys()]).toEqual([1, 2]);
   });
 
-  it("4. Append any new entries not already in the log", () => {
+  it("4. stores only the missing suffix of an overlapping append", () => {
     const node = follower({ log: [1, 1, 1] });
     node.receive("n2", 1, append([1, 1], [1]));
     expect(node.terms).toEqual([1, 1, 1]);
@@ -125,7 +125,7 @@ describe("Figure 2, AppendEntries RPC", () => {
     expect(node.node.disk.entries.size).toBe(4);
   });
 
-  it("5. If leaderCommit > commitIndex, set commitIndex = min(leaderCommit, index of last new entry)", () => {
+  it("5. commits no further than the append has verified its log", () => {
     const node = follower({ log: [1, 1, 1] });
     // The third entry is not known to match the leader's log.
     node.receive("n2", 2, append([1, 1], [1], 3));
@@ -136,12 +136,12 @@ describe("Figure 2, AppendEntries RPC", () => {
 });
 
 describe("Figure 2, RequestVote RPC", () => {
-  it("1. Reply false if term < currentTerm", () => {
+  it("1. refuses a candidate from an old term, and responds with its own", () => {
     const node = follower({ term: 3 });
     expect(node.receive("n2", 2, vote([9, 2]))).toMatchObject([{ ...refused, term: 3 }]);
   });
 
-  it("2. If votedFor is null or candidateId, and candidate's log is at least as up-to-date as receiver's log, grant vote", () => {
+  it("2. votes for one candidate per term, even on a retry, and never for a lagging log", () => {
     const node = follower({ log: [1, 2] });
     expect(node.receive("n2", 3, vote([1, 2]))).toMatchObject([refused]);
     expect(node.receive("n3", 3, vote([2, 2]))).toMatchObject([granted]);
@@ -151,13 +151,13 @@ describe("Figure 2, RequestVote RPC", () => {
 });
 
 describe("Figure 2, Rules for All Servers", () => {
-  it("If commitIndex > lastApplied: increment lastApplied, apply log[lastApplied] to state machine", () => {
+  it("applies newly committed entries in order", () => {
     const node = follower({ log: [1, 1, 1] });
     node.receive("n2", 1, append([3, 1], [], 3));
     expect(node.node.words).toEqual(["1/1", "2/1", "3/1"]);
   });
 
-  it("If RPC request or response contains term T > currentTerm: set currentTerm = T, convert to follower", () => {
+  it("steps down and adopts a higher term from an append, heartbeat or vote response", () => {
     for (const body of [append([0, 0], []), heartbeat, refused, granted]) {
       const node = follower();
       node.lead();
@@ -168,14 +168,14 @@ describe("Figure 2, Rules for All Servers", () => {
 });
 
 describe("Figure 2, Rules for Followers", () => {
-  it("Respond to RPCs from candidates and leaders", () => {
+  it("answers vote requests, appends and heartbeats", () => {
     const node = follower();
     expect(node.receive("n2", 1, vote([0, 0]))).toMatchObject([granted]);
     expect(node.receive("n2", 1, append([0, 0], [1]))).toMatchObject([{ kind: "appendAccepted" }]);
     expect(node.receive("n2", 1, heartbeat)).toMatchObject([{ kind: "heartbeatReply" }]);
   });
 
-  it("If election timeout elapses without receiving AppendEntries RPC from current leader or granting vote to candidate: convert to candidate", () => {
+  it("campaigns after a silence, but appends and granted votes postpone that", () => {
     const silent = follower();
     silent.pass(625);
     expect(silent.status.role).toBe("preCandidate");
@@ -197,34 +197,34 @@ describe("Figure 2, Rules for Followers", () => {
 });
 
 describe("Figure 2, Rules for Candidates", () => {
-  it("On conversion to candidate, start election: Increment currentTerm", () => {
+  it("campaigns in the next term", () => {
     const node = follower({ term: 4 });
     node.campaign();
     expect(node.status).toMatchObject({ role: "candidate", term: 5 });
   });
 
-  it("Vote for self", () => {
+  it("persists its own vote with the new term", () => {
     const node = follower();
     node.campaign();
     expect(node.status.votedFor).toBe("n1");
     expect(node.batches.at(-1)?.hardState).toMatchObject({ term: 1, votedFor: "n1" });
   });
 
-  it("Reset election timer", () => {
+  it("waits a fresh timeout before campaigning again", () => {
     const node = follower();
     node.campaign();
     node.pass(275);
     expect(node.status).toMatchObject({ role: "candidate", term: 1 });
   });
 
-  it("Send RequestVote RPCs to all other servers", () => {
+  it("requests a vote from every peer, with its last index and term", () => {
     const node = follower({ voters: ["n1", "n2", "n3", "n4", "n5"], log: [1, 1] });
     const sent = only(node.campaign(), "vote");
     expect(receivers(sent)).toEqual(["n2", "n3", "n4", "n5"]);
     expect(sent[0]).toMatchObject({ term: 2, lastIndex: 2, lastTerm: 1, preVote: false });
   });
 
-  it("If votes received from majority of servers: become leader", () => {
+  it("wins with three distinct votes of five", () => {
     const node = follower({ voters: ["n1", "n2", "n3", "n4", "n5"] });
     node.campaign();
     node.receive("n2", 1, granted);
@@ -235,14 +235,14 @@ describe("Figure 2, Rules for Candidates", () => {
     expect(node.status.role).toBe("leader");
   });
 
-  it("If AppendEntries RPC received from new leader: convert to follower", () => {
+  it("follows a peer that sends an append in the same term", () => {
     const node = follower();
     node.campaign();
     node.receive("n2", 1, append([0, 0], [1]));
     expect(node.status).toMatchObject({ role: "follower", leader: "n2", term: 1 });
   });
 
-  it("If election timeout elapses: start new election", () => {
+  it("campaigns again in a higher term after an undecided election", () => {
     const node = follower();
     node.campaign();
     node.campaign();
@@ -251,7 +251,7 @@ describe("Figure 2, Rules for Candidates", () => {
 });
 
 describe("Figure 2, Rules for Leaders", () => {
-  it("Upon election: send initial empty AppendEntries RPCs (heartbeat) to each server", () => {
+  it("sends every follower a no-op entry once elected", () => {
     const node = follower();
     const sent = only(node.lead(), "append");
     // Unlike in the paper, the initial heartbeats already carry the no-op entry of §8.
@@ -259,7 +259,7 @@ describe("Figure 2, Rules for Leaders", () => {
     expect(sent[0]?.entries).toMatchObject([{ index: 1, term: 1, kind: "noop" }]);
   });
 
-  it("repeat during idle periods to prevent election timeouts", () => {
+  it("sends periodic heartbeats without any proposals", () => {
     const node = follower();
     node.lead();
     const beats = only(node.pass(300), "heartbeat", "n2");
@@ -267,7 +267,7 @@ describe("Figure 2, Rules for Leaders", () => {
     expect(beats.length).toBeLessThanOrEqual(5);
   });
 
-  it("If command received from client: append entry to local log, respond after entry applied to state machine", () => {
+  it("logs a proposal immediately, but applies it only once it is committed", () => {
     const node = follower();
     node.lead();
     node.ack("n2", 1);
@@ -278,7 +278,7 @@ describe("Figure 2, Rules for Leaders", () => {
     expect(node.node.words).toEqual(["a"]);
   });
 
-  it("If last log index ≥ nextIndex for a follower: send AppendEntries RPC with log entries starting at nextIndex", () => {
+  it("pipelines each proposal after the entries already sent", () => {
     const node = follower();
     node.lead();
     node.ack("n2", 1);
@@ -287,14 +287,14 @@ describe("Figure 2, Rules for Leaders", () => {
     expect(only(node.propose("c"), "append", "n2")[0]).toMatchObject({ prevIndex: 3 });
   });
 
-  it("If successful: update nextIndex and matchIndex for follower", () => {
+  it("advances a follower's progress on its acknowledgement", () => {
     const node = follower({ log: [1, 1] });
     node.lead();
     node.ack("n2", 3);
     expect(node.status.peers[0]).toMatchObject({ id: "n2", matchIndex: 3, nextIndex: 4 });
   });
 
-  it("If AppendEntries fails because of log inconsistency: decrement nextIndex and retry", () => {
+  it("resends from the follower's hint after a rejection", () => {
     const node = follower({ log: [1, 1, 2, 2] });
     node.lead();
     const body = {
@@ -309,7 +309,7 @@ describe("Figure 2, Rules for Leaders", () => {
     expect(only(sent, "append", "n2")[0]?.entries).toHaveLength(4);
   });
 
-  it("If there exists an N such that N > commitIndex, a majority of matchIndex[i] ≥ N, and log[N].term == currentTerm: set commitIndex = N", () => {
+  it("commits the highest entry of its own term that a quorum has", () => {
     const node = follower({ voters: ["n1", "n2", "n3", "n4", "n5"], log: [1, 1] });
     node.lead();
     node.propose("a");
@@ -324,7 +324,7 @@ describe("Figure 2, Rules for Leaders", () => {
     expect(node.status.commitIndex).toBe(4);
   });
 
-  it("works as a whole: every command is applied once, everywhere, in one order", () => {
+  it("a group applies every command once on every node, in the same order", () => {
     const cluster = new Cluster();
     cluster.pass(1000);
     const leader = cluster.leader();

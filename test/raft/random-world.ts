@@ -114,7 +114,7 @@ export class RandomWorld {
     }
   }
 
-  /** The words of all committed commands, in order. */
+  /** All committed commands, in order. */
   committedWords(): string[] {
     const commands = this.checker.committed.filter(({ kind }) => kind === "command");
     return commands.map(({ data }) => fromUtf8(data));
@@ -127,7 +127,7 @@ export class RandomWorld {
     return this.random.pick(leaders.length > 0 && this.random.chance(0.6) ? leaders : this.nodes);
   }
 
-  /** Mostly a whole Ready, else one effect of it; sometimes the node dies in between. */
+  /** Processes all pending effects, or sometimes just one. The node may crash midway. */
   #work(node: SimNode): void {
     if (this.random.chance(0.3)) this.#effect(node);
     else this.#settle(node);
@@ -242,7 +242,7 @@ export class RandomWorld {
 
   #checkRead(node: SimNode, read: SimNode["reads"][number]): void {
     const asked = this.#reads.get(read.token);
-    if (asked?.node !== node.id) throw new Error(`read ${read.token} was not asked of ${node.id}`);
+    if (asked?.node !== node.id) throw new Error(`read ${read.token} was not requested from ${node.id}`);
     this.#reads.delete(read.token);
     if (read.outcome === "aborted") return;
     this.count.reads++;

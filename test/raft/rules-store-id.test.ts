@@ -80,7 +80,7 @@ describe("R9 a voter with a different store id", () => {
     expect(node.status).toMatchObject({ role: "learner", votedFor: undefined });
   });
 
-  it("R9 it forgets a leader that fell silent, as a voter does", () => {
+  it("R9 it times out a silent leader, as a voter does", () => {
     const heartbeat = { commitIndex: logIndex(0), commitTerm: term(0), readToken: undefined };
     for (const store of [undefined, "empty"]) {
       const node = new SingleNode(store === undefined ? {} : { store });
@@ -99,7 +99,7 @@ describe("R9 a voter with a different store id", () => {
     expect(node.status).toMatchObject({ term: 3, droppedMessages: 1 });
   });
 
-  it("R9 leadership is not handed to it", () => {
+  it("R9 leadership is not transferred to it", () => {
     const node = new SingleNode();
     node.lead();
     node.ack("n2", 1, "empty");

@@ -34,7 +34,7 @@ describe("R1 one synced batch before anything that promises durability", () => {
     expect(only(node.node.finish(), "appendAccepted")).toMatchObject([{ matchIndex: 1 }]);
   });
 
-  it("R1 what arrives while a batch is being written is acknowledged only after the next", () => {
+  it("R1 entries that arrive during a write are acknowledged only after the next batch", () => {
     const node = new SingleNode();
     node.hand("n2", 1, append([0, 0], [1]));
     node.node.begin();
@@ -72,7 +72,7 @@ describe("R1 one synced batch before anything that promises durability", () => {
     expect(node.status.role).toBe("leader");
   });
 
-  it("R1 a leader counts itself only for what its own finished batches hold", () => {
+  it("R1 a leader counts itself only for entries that it has synced", () => {
     const node = new SingleNode();
     node.lead();
     node.ack("n2", 1);
@@ -283,7 +283,7 @@ describe("R4 ReadIndex", () => {
 });
 
 describe("R5 votes are denied while a leader is active", () => {
-  it("R5 pre-votes too", () => {
+  it("R5 pre-votes are denied too", () => {
     const node = new SingleNode();
     node.receive("n2", 1, heartbeat);
     expect(node.receive("n3", 2, vote([9, 9], { preVote: true }))).toEqual([]);

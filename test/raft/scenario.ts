@@ -11,8 +11,8 @@ import { member } from "./sim-node.js";
 import { SingleNode } from "./single-node.js";
 
 /**
- * Runs the text and gives it back with the output it should have. A block is one or more commands,
- * a line `----`, and the output up to the next empty line; lines that begin with `#` are kept.
+ * Runs a scenario and returns its text with the actual output. A block is one or more commands, a
+ * line `----`, and the output up to the next empty line; lines that begin with `#` are kept.
  */
 export function runScenario(text: string): string {
   const scenario = new Scenario();

@@ -1,5 +1,5 @@
-// One Raft node with a disk that loses what was not synced and a state machine that is a list of
-// words. Everything passes the codecs: bytes to the disk, bytes to the network, recovery at start.
+// One Raft node with a disk that loses unsynced writes, and a state machine that appends commands
+// to a list. Disk contents go through the real codecs and recovery.
 
 import { fromUtf8, utf8 } from "../../src/base/bytes.js";
 import { Random } from "../../src/base/random.js";
@@ -14,12 +14,12 @@ import type { ReadState, Ready, RoleState } from "../../src/raft/ready.js";
 import { encodeEntry, encodeHardState, encodeSnapshot } from "../../src/raft/record-codec.js";
 import { recover } from "../../src/raft/recovery.js";
 
-/** The disk after a crash: it has whole batches only. */
+/** Durable state, which contains only complete batches. */
 export class Disk {
   hardState: Uint8Array | undefined;
   snapshot: Uint8Array | undefined;
   entries = new Map<number, Uint8Array>();
-  /** Batches written, each one sync. */
+  /** The number of batches written, with one sync each. */
   syncs = 0;
 
   write(ready: Ready): void {
@@ -43,12 +43,12 @@ export class Disk {
   }
 }
 
-/** A member named `n1` lives on store `s1`. */
+/** By default, member `n1` has store `s1`. */
 export function member(name: string, store = name.replace("n", "s")): GroupMember {
   return { id: nodeId(name), storeId: storeId(store) };
 }
 
-/** The membership of voters and learners with the usual stores. */
+/** A membership with the default stores. */
 export function membershipOf(voters: readonly string[], learners: readonly string[]): Membership {
   return { voters: voters.map((id) => member(id)), learners: learners.map((id) => member(id)) };
 }
@@ -109,7 +109,7 @@ export class SimNode {
     this.outstanding = undefined;
   }
 
-  /** Effect 1: what may be sent or applied at once, even while an earlier Ready is pending. */
+  /** Effect 1: applies commits and returns sendable messages, even while a Ready is pending. */
   begin(): readonly RaftMessage[] {
     this.#applyCommitted();
     if (this.outstanding !== undefined) return this.raft.takeMessages();
@@ -152,7 +152,7 @@ export class SimNode {
     this.raft.compact(upTo, snapshot);
   }
 
-  /** The log in memory as `index/term` texts. */
+  /** The entries of the in-memory log. */
   log(): LogEntry[] {
     const { purgedIndex, lastIndex } = this.raft.status();
     const entries: LogEntry[] = [];

@@ -32,7 +32,7 @@ export function entriesOf(from: number, terms: readonly number[]): LogEntry[] {
 export class SingleNode {
   readonly node: SimNode;
   now: Instant = instant(0);
-  /** The batches that were handed out, newest last. */
+  /** The processed batches, oldest first. */
   readonly batches: Ready[] = [];
 
   constructor(given: Given = {}) {
@@ -189,7 +189,7 @@ export function append(
   };
 }
 
-/** A message body of RequestVote, for a log that ends there. */
+/** A RequestVote body for a log that ends at `end`. */
 export function vote(
   end: readonly [index: number, term: number],
   flags: { preVote?: boolean; transfer?: boolean } = {},

@@ -52,7 +52,7 @@ function request(random: Random): Buffer {
   return Buffer.from(`*${bulks.length}\r\n${bulks.join("")}`, "latin1");
 }
 
-/** A pipeline of a client; it signs in first if it has a token. */
+/** A random pipeline, which starts with AUTH if a token is given. */
 export function redisPipeline(random: Random, token: string | undefined): Buffer {
   const first = token === undefined ? "" : `AUTH ${token}\r\nSELECT 1\r\n`;
   const requests = Array.from({ length: random.between(1, 30) }, () => request(random));

@@ -54,7 +54,7 @@ function call(path: string, message: Uint8Array): Buffer {
   ]);
 }
 
-/** Messages that decode, for the streams that read their bytes by hand, and for the others. */
+/** Valid messages, for both the hand-written and the generated decoders. */
 const messages: readonly Uint8Array[] = [
   cache.v1.SessionRequest.encode({
     operations: [

@@ -1,4 +1,4 @@
-// Unauthenticated clients that connect, send mutated requests and disconnect. The node must be
+// Unprivileged clients that connect, send mutated requests and disconnect. The node must be
 // unaffected.
 import { readFileSync } from "node:fs";
 import { connect as connectPlainly } from "node:net";
@@ -24,10 +24,10 @@ type Visit = {
 export type Target = {
   readonly address: string;
   readonly httpAddress: string;
-  /** Files of a certificate for some node of its cluster. */
+  /** Certificate and key files of any node in its cluster. */
   readonly cert: string;
   readonly key: string;
-  /** The ports for clients of Redis, if it has any, and the token of a user of database 1. */
+  /** Its Redis ports, if any, and the token of a user of database 1. */
   readonly redis?: { readonly ports: readonly number[]; readonly token: string };
 };
 
@@ -64,7 +64,7 @@ export class Strangers {
     const sample = isHttp ? httpRequest : random.pick([grpcCall, frameStream]);
     const bytes = mistaken(random, sample(random));
     if (random.chance(0.1)) return { port, tls: undefined, bytes };
-    // A node's certificate opens the links between nodes, whose first message is read next.
+    // A node certificate passes peer authentication, so the first peer message gets parsed.
     const shown = random.chance(0.4) ? this.#node : {};
     const tls = { ...shown, ...(isHttp ? {} : { ALPNProtocols: ["h2"] }) };
     return { port, tls, bytes };

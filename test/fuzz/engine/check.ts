@@ -6,7 +6,7 @@ export function same(what: string, actual: unknown, expected: unknown): void {
   throw new Error(`${what}: found ${shown(actual)}, expected ${shown(expected)}`);
 }
 
-/** @throws {Error} when something does not hold */
+/** @throws {Error} if the condition is false */
 export function check(what: string, holds: boolean): void {
   if (!holds) throw new Error(`it does not hold that ${what}`);
 }

@@ -24,7 +24,7 @@ const epochLength = 2 ** 32;
 export class Copies {
   readonly #shard: ShardId;
   readonly #random: Random;
-  /** Whether the backup learns at once what is acknowledged: it then never exceeds a budget. */
+  /** Whether the backup sees acknowledgements immediately, and so never exceeds a budget. */
   readonly isPrompt: boolean;
   #primary: Copy;
   #backup: Copy;
@@ -62,7 +62,7 @@ export class Copies {
     return this.#backup.store;
   }
 
-  /** Whether the primary's node gets no more memory. */
+  /** Whether allocations fail on the primary's node. */
   get isStarved(): boolean {
     return this.#primary.node.isStarved;
   }
@@ -116,14 +116,14 @@ export class Copies {
     this.#beginEpoch();
   }
 
-  /** Replaces what the backup has under a key by what the primary has, as a rewind does. */
+  /** Overwrites a key on the backup with the primary's item, as a rewind does. */
   refetch(name: KeyName): void {
     const item = this.primary.copyOf(name);
     if (item === undefined) this.backup.remove(name);
     else this.#backup.node.follow(() => this.backup.install(itemOverTheWire(item)));
   }
 
-  /** Gives the backup the primary's tables, which it has already. */
+  /** Reimports the primary's tables into the backup, which must change nothing. */
   replaceTables(): void {
     this.backup.importTables(new Uint8Array(this.primary.exportTables()));
   }

@@ -1,5 +1,5 @@
 // A run of random steps from one seed: three nodes, up to three shards that share their memory,
-// each with its replicas on different nodes. Equal seeds do the same steps.
+// each with its replicas on different nodes. A seed always produces the same steps.
 
 import { Random } from "../../../src/base/random.js";
 import { spokenVersions } from "../../../src/model/cluster-version.js";

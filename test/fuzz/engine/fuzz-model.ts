@@ -1,6 +1,6 @@
-// The right contents of a shard, for millions of steps: the naive model's rules with a map in place
-// of lists. A record invalidates the items present when it is applied. Dead items may be freed at
-// any later time, so only live ones are known exactly.
+// The expected contents of a shard, fast enough for millions of steps: the naive model's rules with
+// a map in place of lists. A record invalidates the items present when it is applied. Dead items
+// may be freed at any later time, so only live ones are known exactly.
 
 import { NaiveDedupe } from "../../cache/naive-dedupe.js";
 import type { RuledModel } from "../../cache/naive-evaluate.js";
@@ -13,7 +13,7 @@ import {
 
 /** A namespace and what was invalidated in it. */
 export type FuzzNamespace = Omit<NaiveNamespace, "order"> & {
-  /** The last invalidation of everything. */
+  /** The sequence of the last namespace-wide invalidation. */
   all: number;
   /** The sequence at which forgotten tags count as invalidated. */
   floor: number;
@@ -31,7 +31,7 @@ export type FuzzLimits = {
 /** An item and the record that invalidated it. */
 export type DeadItem = NaiveItem & { readonly killedAt: number };
 
-/** The hash of a key, which decides what deletes it shares a stamp with. */
+/** Hashes a key. Keys in the same hash bucket share a delete stamp. */
 export type HashOf = (namespace: number, key: string) => number;
 
 export class FuzzModel implements RuledModel {
@@ -141,7 +141,7 @@ export class FuzzModel implements RuledModel {
     return count;
   }
 
-  /** A TIME record. */
+  /** Applies a TIME record. */
   pass(now: number, at: number): void {
     this.#kill(at, (item) => isOver(item, now));
     this.dedupe.pass(now);
@@ -152,7 +152,7 @@ export class FuzzModel implements RuledModel {
     this.namespaces.delete(name);
   }
 
-  /** The dead items that may be freed once everything up to here is acknowledged. */
+  /** Counts the dead items that may be freed once `acked` is acknowledged. */
   deadBy(acked: number): number {
     let count = 0;
     for (const item of this.dead.values()) if (item.killedAt <= acked) count++;

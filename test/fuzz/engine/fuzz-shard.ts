@@ -34,7 +34,7 @@ export class FuzzShard {
   readonly #swarm: Swarm;
   readonly #requests: RequestMaker;
   readonly #check: Judge;
-  /** The effect of each kind of step, in a namespace or beside it. */
+  /** The handler for each kind of step. Some ignore the namespace argument. */
   readonly #steps: Readonly<Record<ShardStep, (name: string) => void>> = {
     set: (name) => this.#mutate(this.#requests.set(name, this.model, this.copies.last)),
     get: (name) => this.#get(name),
@@ -64,7 +64,7 @@ export class FuzzShard {
   #acked = 0;
   #configVersion = 0;
   #namespacesMade = 0;
-  /** The last step's request, for the report of a failure. */
+  /** The last step's request, for failure reports. */
   lastRequest: MutationRequest | string = "";
 
   constructor(
@@ -82,7 +82,6 @@ export class FuzzShard {
     for (const name of options.swarm.namespaces) this.#create(name);
   }
 
-  /** Does one step of this kind. */
   step(kind: ShardStep): void {
     this.lastRequest = kind;
     this.#steps[kind](this.#random.pick(this.#swarm.namespaces));
@@ -93,10 +92,10 @@ export class FuzzShard {
     const { copies, model } = this;
     copies.compare();
     const walked = copies.items();
-    same("items of a whole walk", walked.length, model.alive.size);
+    same("items of a full scan", walked.length, model.alive.size);
     for (const item of walked) {
       const expected = model.find(item.namespace, text(item.key));
-      if (expected === undefined) throw new Error(`nobody set ${text(item.key)}`);
+      if (expected === undefined) throw new Error(`unexpected key ${text(item.key)}`);
       same(`value of ${expected.key}`, text(item.value), expected.value);
       same(`version of ${expected.key}`, item.version, expected.version);
       same(`stamp of ${expected.key}`, item.stamp, expected.stamp);
@@ -146,11 +145,11 @@ export class FuzzShard {
     if (plain !== undefined) {
       const records = evaluation.kind === "apply" ? evaluation.records : [];
       const lastOf = (all: readonly DataRecord[]) => all.slice(-1).map(recordHash).join();
-      same("the record of the short cut", lastOf(plain), lastOf(records));
+      same("the fast path's record", lastOf(plain), lastOf(records));
       // Each expiry scan resumes where the last one stopped, so the two may pick different victims.
       const put = expected.kind === "apply" ? expected.put : undefined;
       if (put !== undefined) this.#check.victims(put, plain.slice(0, -1));
-      same("whether the short cut evicts", plain.length > 1, records.length > 1);
+      same("whether the fast path evicts", plain.length > 1, records.length > 1);
     }
     const isFull =
       evaluation.kind === "refuse" && /^(OUT_OF_MEMORY|OVERLOADED)$/.test(evaluation.code);
@@ -166,7 +165,7 @@ export class FuzzShard {
     if (put !== undefined) this.#check.room(put.namespace);
   }
 
-  /** Logs a record and lets the model do the same. */
+  /** Logs a record and applies it to the model. */
   #apply(record: DataRecord): void {
     const { model } = this;
     // Decode the key first, before the stores can modify the request's buffers.
@@ -204,7 +203,7 @@ export class FuzzShard {
     for (const store of copies.stores()) {
       const freed = store.sweep(this.#acked as Sequence, this.#random.between(0, 100));
       check(
-        "nothing is freed before its end is acknowledged",
+        "nothing is freed before its removal is acknowledged",
         copies.isPrompt || freed <= freeable,
       );
     }
@@ -277,7 +276,7 @@ export class FuzzShard {
 
   #namespace(name: string): FuzzNamespace {
     const namespace = this.model.named(name);
-    if (namespace === undefined) throw new Error(`namespace ${name} is there`);
+    if (namespace === undefined) throw new Error(`namespace ${name} is missing`);
     return namespace;
   }
 

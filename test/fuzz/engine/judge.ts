@@ -15,7 +15,7 @@ type Put = Omit<NaiveItem, "version">;
 export class Judge {
   readonly #model: FuzzModel;
   readonly #copies: Copies;
-  /** Each replica's part of the namespace before the last set. */
+  /** Each replica's namespace statistics before the last set. */
   readonly #before = new Map<ShardStore, NamespaceStats>();
 
   constructor(model: FuzzModel, copies: Copies) {
@@ -26,13 +26,13 @@ export class Judge {
   /** A store's size is at least that of the live items, and at most that of live and dead ones. */
   bytes({ namespace, name, bytes }: NamespaceStats): void {
     const modelBytes = this.#model.bytesOf(namespace);
-    check(`${name} holds its living`, bytes >= modelBytes.alive);
-    check(`${name} holds nothing else but the dead`, bytes <= modelBytes.alive + modelBytes.dead);
+    check(`${name} counts all live items`, bytes >= modelBytes.alive);
+    check(`${name} counts only live and dead items`, bytes <= modelBytes.alive + modelBytes.dead);
   }
 
   /** Without eviction, dead items that are not yet freed may cause a rejection. */
   refusal(put: Put | undefined): void {
-    if (put === undefined) throw new Error("no room for what takes none");
+    if (put === undefined) throw new Error("out of memory without an allocation");
     if (this.#copies.isStarved) return;
     const namespace = this.#model.byId(put.namespace);
     same("the policy of a full namespace", namespace.config.eviction, "none");
@@ -64,11 +64,11 @@ export class Judge {
     for (const record of victims) {
       if (record.kind !== "evict") throw new Error(`a ${record.kind} record before a set`);
       const isFull = bytes > namespace.shareBytes || items > itemsMax(namespace);
-      check("no victim is one too many", isFull || !isSure);
+      check("every eviction is necessary", isFull || !isSure);
       const name = nameOf(text(record.key));
       const victim = model.alive.get(name) ?? model.dead.get(name);
-      if (victim === undefined) throw new Error(`a victim is not there: ${name}`);
-      check("what is replaced is no victim", victim.key !== put.key);
+      if (victim === undefined) throw new Error(`a victim does not exist: ${name}`);
+      check("the replaced item is not evicted", victim.key !== put.key);
       bytes -= naiveFootprint(victim);
       items--;
     }
@@ -86,7 +86,7 @@ export class Judge {
       const bytesMax = Math.max(namespace.shareBytes, before?.bytes ?? 0);
       check(`${stats.bytes} B fit ${bytesMax} B`, stats.bytes <= bytesMax);
       const most = Math.max(itemsMax(namespace), before?.items ?? 0);
-      check("no more items than may be", stats.items <= most);
+      check("the item count is within the limit", stats.items <= most);
     }
   }
 
@@ -129,7 +129,7 @@ export function judgeEvaluation(
   }
 }
 
-/** The item that a record puts, in the model's terms. */
+/** Converts a set record to a model item. */
 export function itemOf(record: SetRecord): Put {
   const { namespace, expiresAt, stamp, tags, graceMs, sourceVersion, insync } = record;
   const names = { namespace, key: text(record.key), value: text(record.value) };
@@ -137,12 +137,12 @@ export function itemOf(record: SetRecord): Put {
   return { ...names, expiresAt, stamp, tags, graceMs, sourceVersion, isLoaded, insync };
 }
 
-/** Bytes as text, one character a byte. */
+/** Decodes bytes as Latin-1. */
 export function text(bytes: Uint8Array): string {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString("latin1");
 }
 
-/** The most items that a namespace may have in a shard. */
+/** A namespace's item limit per shard. */
 function itemsMax({ config, shareItems }: FuzzNamespace): number {
   return config.maxItems === 0 ? Number.POSITIVE_INFINITY : shareItems;
 }

@@ -37,7 +37,7 @@ export class RequestMaker {
     this.#swarm = swarm;
   }
 
-  /** The bytes of a key, valid until the next. */
+  /** Encodes a key. The result is valid until the next call. */
   keyBytes(key: string): Buffer {
     return this.#key.subarray(0, this.#key.write(key, "latin1"));
   }

@@ -33,16 +33,16 @@ const weights = {
 
 export type StepKind = keyof typeof weights;
 
-/** The steps of an episode, and how often each comes. */
+/** An episode's key space, sizes and step frequencies. */
 export type Swarm = {
   readonly shards: number;
   readonly namespaces: readonly string[];
   readonly keys: readonly string[];
   readonly tags: readonly string[];
   readonly valueBytesMax: number;
-  /** Bytes that a namespace gets in a shard, at most. */
+  /** The maximum byte budget of a namespace per shard. */
   readonly shareBytesMax: number;
-  /** Whether backups learn at once what is acknowledged: they then never exceed a budget. */
+  /** Whether backups see acknowledgements immediately, and so never exceed a budget. */
   readonly isPrompt: boolean;
   readonly pageBytes: number;
   /** The next kind of step. */
@@ -57,7 +57,7 @@ export const policies: readonly EvictionPolicy[] = everyPolicy.filter(
   (eviction) => checkNamespaceConfig({ ...defaultNamespaceConfig, eviction }).length === 0,
 );
 
-/** The episode of a seed. */
+/** Draws a random episode configuration. */
 export function swarmOf(random: Random): Swarm {
   const keys = Array.from({ length: random.pick([10, 100, 1000, 4000]) }, (_, at) =>
     keyText(at, random),

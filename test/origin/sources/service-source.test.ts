@@ -45,11 +45,11 @@ it.each([
     10_000,
   ],
   [
-    "no longer because it may be served when stale",
+    "for its max-age, ignoring stale-* directives",
     { "cache-control": "max-age=60, stale-if-error=600, stale-while-revalidate=600" },
     60_000,
   ],
-  ["for its max-age, whatever cookie comes with it", { ...minute, "set-cookie": "lb=1" }, 60_000],
+  ["for its max-age, even with Set-Cookie", { ...minute, "set-cookie": "lb=1" }, 60_000],
   ["for its max-age, in capitals", { "cache-control": "Max-Age=60" }, 60_000],
   [
     "for its max-age, if only some of its headers are private",

@@ -1,4 +1,4 @@
-// Under which keys the rows of a table are loaded, without a database.
+// The keys that load a table's rows, and the outcomes of failed commits. No database is used.
 import { expect, it } from "vitest";
 import { Template } from "../../../src/changes/template.js";
 import { Fence } from "../../../src/origin/sources/fence.js";

@@ -41,7 +41,7 @@ export type Node = {
   readonly metrics: DropMetrics;
   readonly received: { from: NodeId; message: PeerMessage }[];
   readonly port: number;
-  /** The connections that others have opened to it. */
+  /** Its inbound connections. */
   readonly accepted: Set<FrameStream>;
   stop(): void;
 };

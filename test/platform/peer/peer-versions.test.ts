@@ -20,7 +20,7 @@ function greeter(self: NodeId, oldest: number, newest: number, version = oldest)
 const onResponse = (from: Handshake, to: NodeId) =>
   factsOf(cache.v1.PeerHello.decode(cache.v1.PeerHello.encode(from.to(to)).finish()));
 
-/** The message of commit 646d712. */
+/** The hello of the first release. */
 const firstHello = cache.v1.PeerHello.create({ protocol: 1, from: "n2", to: "n1", lane: 1 });
 
 describe("a node of the first release", () => {

@@ -1,5 +1,5 @@
 // Sizes on both sides of each internal threshold, and at each limit. The far side of a limit is in
-// known-differences.ts or documented-differences.ts.
+// documented-differences.ts.
 import { limits } from "../../../src/model/limits.js";
 import { type Case, direct, listOf, times, transaction } from "./cases.js";
 

@@ -3,7 +3,7 @@ import type { Episode, Step } from "./episodes.js";
 import type { Command } from "./messages.js";
 import { defaultSession, type Session } from "./servers.js";
 
-/** A text is a command with spaces between its arguments. */
+/** A command, optionally as a string of space-separated arguments. */
 export type Line = string | Command;
 
 const commandOf = (line: Line): Command => (typeof line === "string" ? line.split(" ") : line);

@@ -16,7 +16,7 @@ export type Difference = {
 
 /** How a run treats the differences that are already listed. */
 export type Exemptions = {
-  /** Whether a command is left out, because its effect differs. */
+  /** Whether a command is skipped because its effect differs. */
   readonly skips: (command: Command, mode: Step["mode"]) => boolean;
   /** Whether the replies may differ in this way. The contents must still be equal. */
   readonly excuses: (difference: Difference) => boolean;
@@ -71,7 +71,7 @@ async function dump(redis: Connection): Promise<Step> {
   return { mode: "direct", commands: [["KEYS", "*"], ...reads.flat()] };
 }
 
-/** @param succeeded collects the names of the commands to which both gave the same regular reply */
+/** @param succeeded collects the commands for which both servers gave the same non-error reply */
 export async function firstDifference(
   servers: Servers,
   episode: Episode,

@@ -27,7 +27,7 @@ const episodesPerFamily = wholeNumber(givenEpisodes ?? "5");
 const listed = Object.entries(documentedDifferences);
 const exemptions = exemptionsOf(listed.map(([, difference]) => difference));
 
-it("has a generator for every command on items, and for no other", () => {
+it("has a generator for every data command, and for no other", () => {
   expect(Object.keys(generators).sort()).toEqual(allItemCommands.map(({ name }) => name).sort());
 });
 

@@ -21,7 +21,7 @@ export type Episode = Session & {
 
 const stepsPerEpisode = 60;
 
-/** Damages the arguments. It adds no number, which might become a short TTL or a long timeout. */
+/** Corrupts the arguments. Never adds a number, which could be a short TTL or a long timeout. */
 function malformed(command: Command, random: Random): Command {
   const at = 1 + below(random, command.length - 1);
   const [head, tail] = [command.slice(0, at), command.slice(at)];
@@ -41,7 +41,7 @@ export function generateEpisode(group: string, seed: number): Episode {
   const values = placeholders(random, family.kind, epoch);
   const own = allItemCommands.filter((command) => command.group === group);
   const general = allItemCommands.filter((command) => !(command.group in families));
-  // Damaged arguments may name keys of another slot.
+  // Corrupted arguments could name keys in another slot.
   const database = random.chance(0.3) ? databases.sharded : databases.singleSlot;
   const command = (): Command => {
     const { name } = random.pick(random.chance(0.8) ? own : general);

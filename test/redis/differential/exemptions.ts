@@ -1,12 +1,12 @@
-// What a listed difference looks like, and how the lists exempt it from generated episodes.
+// Known differences from Redis, and how generated episodes exempt them.
 import { isDeepStrictEqual } from "node:util";
 import type { Case } from "./cases.js";
 import type { Exemptions } from "./compare.js";
 import type { Command, Reply } from "./messages.js";
 
 /**
- * Its steps are a minimal reproduction. It needs one of the functions only if the generators can
- * produce it.
+ * A known difference, with steps that reproduce it. It needs `skips`, `excuses` or `mask` only if
+ * the generators can produce it.
  */
 export type ListedDifference = Case &
   Partial<Exemptions> & {

@@ -1,4 +1,4 @@
-// The arguments of every command on items, in the notation of syntax.ts.
+// The argument syntax of every data command, in the notation of syntax.ts.
 
 /** More than any generated collection holds, so that one call scans it all. */
 export const wholeScan = "5000";
@@ -235,11 +235,11 @@ export const generators: Readonly<Record<string, string>> = {
 export type Family = {
   /** The placeholder of its keys. */
   readonly kind: string;
-  /** Whole commands that fill its keys, since most others keep them small. */
+  /** Complete commands that grow its keys, since most others keep them small. */
   readonly fills: readonly string[];
 };
 
-/** By the group in the command table. Commands of any other group run in all families. */
+/** Keyed by command group. Commands of any other group run in all families. */
 export const families: Readonly<Record<string, Family>> = {
   string: { kind: "string", fills: ["MSET string text string value counter integer"] },
   bitmap: { kind: "string", fills: ["SET string (text | value)"] },
