@@ -363,7 +363,7 @@ describe("§7 Log compaction (Figure 13: InstallSnapshot RPC)", () => {
     expect(node.node.words).toEqual(["abcdefgh"]);
   });
 
-  it("6. skips the install and keeps its log if that already contains the snapshot's last entry", () => {
+  it("6. skips the install if its log already has the snapshot's last entry", () => {
     const node = new SingleNode({ log: [1, 1, 2, 2, 2, 2, 2], term: 3 });
     const sent = node.receive("n2", 3, chunk(0, 100));
     expect(sent).toMatchObject([{ kind: "appendAccepted", matchIndex: 5 }]);

@@ -242,7 +242,7 @@ export class RandomWorld {
 
   #checkRead(node: SimNode, read: SimNode["reads"][number]): void {
     const asked = this.#reads.get(read.token);
-    if (asked?.node !== node.id) throw new Error(`read ${read.token} was not requested from ${node.id}`);
+    if (asked?.node !== node.id) throw new Error(`read ${read.token} is unknown to ${node.id}`);
     this.#reads.delete(read.token);
     if (read.outcome === "aborted") return;
     this.count.reads++;

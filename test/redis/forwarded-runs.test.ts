@@ -1,4 +1,5 @@
-// Commands for other primaries travel as runs, and keep their order when some are declined or lost.
+// Commands for other primaries are forwarded in batches (runs), and keep their order when some are
+// declined or lost.
 
 import { connect as dial } from "node:net";
 import { afterAll, afterEach, beforeAll, beforeEach, expect, it, vi } from "vitest";
@@ -20,7 +21,7 @@ import { type RedisNode, startRedisNode } from "./redis-node.js";
 
 let first: RedisNode;
 let proxy: RedisNode;
-/** Keys of different slots, by where their primary is. */
+/** Keys of different slots, with a local or a remote primary. */
 let local: string[];
 let remote: string[];
 const { plan } = PrimaryBalance.prototype;

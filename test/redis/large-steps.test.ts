@@ -17,7 +17,7 @@ const large = "x".repeat(100_000);
 const times = <T>(length: number, one: (at: number) => T) =>
   Array.from({ length }, (_, at) => one(at));
 
-it("refuses a transaction whose replies are too long together", async () => {
+it("refuses a transaction whose combined reply is too long", async () => {
   await redis.set("a", large);
   const gets = (count: number) => redis.multi(times(count, () => ["get", "a"])).exec();
   expect(await gets(200)).toHaveLength(200);

@@ -1,5 +1,5 @@
-// A Redis client that sends exactly what it is told and never retries, for tests of what happens on
-// one connection. Replies are strings, numbers, null and lists; an error is a string with a "-".
+// A minimal Redis client without implicit commands or retries, for single-connection tests. Replies
+// are strings, numbers, null or arrays; errors are strings starting with "-".
 import type { Duplex } from "node:stream";
 import { encodeCommands } from "../../src/api/http/command-request.js";
 import {
@@ -19,7 +19,7 @@ function plain(reply: ParsedReply): PlainReply {
 }
 
 export class PlainClient implements Disposable {
-  /** What has arrived while no request was waiting. */
+  /** Invalidations and other unsolicited messages. */
   readonly pushed: PlainReply[] = [];
   isClosed = false;
   readonly #socket: Duplex;
@@ -58,7 +58,7 @@ export class PlainClient implements Disposable {
     return (await this.pipeline([request]))[0] ?? null;
   }
 
-  /** The reply of EXEC. */
+  /** Runs requests in a transaction and returns the reply of EXEC. */
   async transaction(requests: readonly Request[]): Promise<PlainReply> {
     return (await this.pipeline([["MULTI"], ...requests, ["EXEC"]])).at(-1) ?? null;
   }

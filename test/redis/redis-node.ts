@@ -10,14 +10,12 @@ import { type RunningNode, startNode } from "../../src/server/node/start-node.js
 import { eventually } from "../eventually.js";
 import { freePort } from "../support/port-block.js";
 
-/**
- * The options that the tests set; the type of the one left out disagrees with the constructor's.
- */
+/** Omits `replyMapping`, whose type conflicts with the constructor's. */
 type ClientOptions = Omit<RedisOptions, "replyMapping">;
 
 export type RedisNode = AsyncDisposable & {
   readonly running: RunningNode;
-  /** Where the SDK connects, "host:port". */
+  /** The SDK endpoint, as "host:port". */
   readonly endpoint: string;
   readonly cluster: number;
   readonly proxy: number;

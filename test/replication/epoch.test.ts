@@ -64,7 +64,7 @@ describe("a new epoch", () => {
     expect(world.shard.inSync).toHaveLength(2);
   });
 
-  it("voids the data of a primary that missed the cold start before it", () => {
+  it("discards the data of a primary that missed the cold start before it", () => {
     const world = new World(1).formed("n1", "n2");
     world.primary.set("a", "stale", world.instant);
     world.run(50);
@@ -112,7 +112,7 @@ describe("a handover", () => {
     expect(world.releases).toEqual([release]);
   });
 
-  it("proposes, acks and logs nothing at this epoch any more", () => {
+  it("stops proposals, acks and appends for the rest of the epoch", () => {
     const world = new World(1).formed("n1", "n2");
     world.primary.set("a", "1", world.instant, 50);
     world.primary.replica.beginRelease(5, world.instant);
@@ -143,7 +143,7 @@ describe("a handover", () => {
     expect(world.primary.replica.released()).toBeDefined();
   });
 
-  it("ends with the epoch: the same process may lead again", () => {
+  it("ends with the epoch: the same process may be primary again", () => {
     const world = new World(1).formed("n1", "n2");
     world.primary.replica.beginRelease(5, world.instant);
     world.run(50);

@@ -20,17 +20,17 @@ type Row = {
 /** Few buckets, so that tables are cheap to hash. */
 const limits = { keyStampBuckets: 64 };
 
-/** Replicas soon have more tags than they may remember. */
+/** Limits low enough that replicas soon overflow their tag tables. */
 export const engineOptions = { limits: { ...limits, tagStampsMax: 5, tagsRememberedMax: 3 } };
 
 /** All records, of surviving and of lost histories. */
 export class Journal {
   readonly #rows = new Map<Sequence, Row>();
-  /** By ordinal: what the epoch inherited; 0 = cold. */
+  /** The sequence that each epoch inherited, by ordinal; 0 after a cold start. */
   readonly #inherited = new Map<number, Sequence>();
   readonly #begun = new Set<Epoch>();
 
-  /** Notes that an epoch began on top of `inherited`. */
+  /** Records that an epoch began on top of `inherited`. */
   begin({ ordinal, epoch, coldEpoch }: Shard, inherited: Sequence): void {
     this.#inherited.set(ordinal, inherited);
     this.#begun.add(epoch).add(coldEpoch);
@@ -68,7 +68,7 @@ export class Journal {
     return ordinalOf(end) === ordinalOf(sequence) && sequence <= end;
   }
 
-  /** A store that replayed the history that ends at `last`, and forgot nothing. */
+  /** Replays the history that ends at `last` into a new store, without the low tag limits. */
   replay(last: Sequence): ShardStore {
     const store = createCacheEngine({ limits }).open(shardId(3));
     for (const { sequence, record, time } of this.history(last))

@@ -1,4 +1,5 @@
-// One seeded run of the random world: what happens in it, and what must hold after every step.
+// One seeded replication simulation: its random actions, and the invariants checked after each
+// step.
 
 import { utf8 } from "../../src/base/bytes.js";
 import type { InvalidateShardRequest } from "../../src/model/data-request.js";
@@ -164,7 +165,7 @@ class RandomRun {
     this.#count("failover");
   }
 
-  /** The process dies; another one of the node joins. */
+  /** Kills a node's process and joins its next incarnation. */
   #restart(name: string): void {
     const { world } = this;
     const dead = world.node(name).member;
@@ -250,14 +251,14 @@ class RandomRun {
     this.#checkState(node);
   }
 
-  /** The replica's store is the replay of its history, for items and tables. */
+  /** Asserts that a replica's items and tables equal a replay of its history. */
   #checkState(node: ReplicaNode): void {
     const expected = this.world.journal.replay(node.replica.last()).digest(shardTime(0));
-    if (node.digest() !== expected) throw new Error(`I21: ${node.member.node} is no replay`);
+    if (node.digest() !== expected) throw new Error(`I21: ${node.member.node} has diverged`);
     node.store.checkInvariants();
   }
 
-  /** Everything heals: one primary, all replicas in sync and equal (I22). */
+  /** Heals all faults, then expects one primary and identical in-sync replicas (I22). */
   #settle(): void {
     const { world } = this;
     world.weather = fairWeather;

@@ -8,7 +8,7 @@ import { decodeStreamRecord } from "../../src/replication/stream-record.js";
 
 export type Checkpoint = {
   readonly items: ItemCopy[];
-  /** Invalid items among the stored ones, and in the records of the log. */
+  /** The numbers of invalid items dropped from the store and from the log. */
   dropped: number;
   droppedFromLog: number;
 };

@@ -1,4 +1,4 @@
-// One process with one replica of the shard, over a real store whose every applied record is noted.
+// One process with a replica of the shard, on a real store that journals every applied record.
 import { utf8 } from "../../src/base/bytes.js";
 import type { Instant } from "../../src/base/time.js";
 import { createCacheEngine } from "../../src/cache/cache-engine.js";
@@ -125,7 +125,7 @@ export class ReplicaNode {
   }
 }
 
-/** A set of the namespace that all tests use. */
+/** A set request in the test namespace. */
 export function setRequest(
   key: string,
   value: string,

@@ -162,7 +162,7 @@ describe("the memory that the logs of a node share", () => {
     expect(memory.bytes).toBeLessThanOrEqual(2 * mib);
   });
 
-  it("lets one log have what the others do not need, until they do", () => {
+  it("lets one log borrow unused memory until the others need it", () => {
     const memory = new LogMemory(32 * mib);
     const logs = Array.from({ length: 8 }, () => logOf({ memory, recordsMax: 65_536 }));
     const [busy, ...others] = logs;

@@ -139,7 +139,7 @@ describe("the loss report", () => {
     expectEqualReplicas(world);
   });
 
-  it("spares keys written since, even under an intermediate primary", () => {
+  it("keeps keys written since, even under an intermediate primary", () => {
     const world = new World(1).formed("n1", "n2", "n3");
     for (const key of ["a", "b"]) world.primary.set(key, "old", world.instant);
     world.run(50);
@@ -157,7 +157,7 @@ describe("the loss report", () => {
     expectEqualReplicas(world);
   });
 
-  it("spares keys whose lost overwrite or delete was never acknowledged", () => {
+  it("keeps keys whose lost overwrite or delete was never acknowledged", () => {
     const world = new World(1).formed("n1", "n2");
     for (const key of ["a", "b"]) world.primary.set(key, "acked", world.instant);
     world.run(50);
@@ -249,7 +249,7 @@ describe("until the switch, the replica", () => {
     expect(world.primary.replica.acked()).toBe(world.primary.replica.last());
   });
 
-  it("can be promoted with what it had", () => {
+  it("can be promoted with its pre-rewind data", () => {
     const world = rewinding(isKind("tables"));
     world.deaf.add("n3");
     world.install("n2", { lost: "n3" });

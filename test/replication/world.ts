@@ -1,4 +1,4 @@
-// A small deterministic world for one shard: real replicas over real stores, a network that drops,
+// A deterministic simulation of one shard: real replicas over real stores, a network that drops,
 // duplicates and reorders messages, and a control state that installs primaries and in-sync sets.
 import { encodeFrame } from "../../jepsen-like/world/encode-frame.js";
 import { Random } from "../../src/base/random.js";
@@ -27,7 +27,7 @@ import type { ReplicationSettings } from "../../src/replication/replica.js";
 import { Journal } from "./journal.js";
 import { ReplicaNode } from "./replica-node.js";
 
-/** The network's faults for a message, each a probability. */
+/** Per-message network faults. `lose` and `repeat` are probabilities. */
 export type Weather = {
   readonly lose: number;
   readonly repeat: number;
@@ -61,7 +61,7 @@ export class World {
   weather: Weather = fairWeather;
   /** Whether in-sync proposals are committed at once. */
   committing = true;
-  /** Nodes that get no new records of the shard. */
+  /** Nodes that receive no shard record updates. */
   readonly deaf = new Set<string>();
   readonly cut = new Set<string>();
   /** The cluster version, which nodes learn of with the shard's record. */
@@ -172,12 +172,12 @@ export class World {
     });
   }
 
-  /** Adds a replica that joins. */
+  /** Adds a joining replica. */
   join(name: string): void {
     this.commit({ joining: [...this.#shard.joining, this.node(name).member] });
   }
 
-  /** Brings all processes of `names` up as primary and in-sync backups. */
+  /** Starts the first node as primary and the others as in-sync backups. */
   formed(...names: readonly string[]): this {
     for (const name of names) this.start(name);
     const [first = ""] = names;
@@ -185,7 +185,7 @@ export class World {
     this.primary.configureNamespace(this.instant);
     for (const name of names.slice(1)) this.join(name);
     this.run(400);
-    if (this.#shard.inSync.length !== names.length) throw new Error("the world did not form");
+    if (this.#shard.inSync.length !== names.length) throw new Error("not all are in sync");
     return this;
   }
 
@@ -249,7 +249,7 @@ export class World {
     }
   }
 
-  /** The control state's rule for a ChangeInSync: compare and set. */
+  /** Applies a ChangeInSync by compare-and-set, as the control state does. */
   tryCommit({ expect, inSync }: InSyncProposal): boolean {
     const { epoch: at, configVersion: version, primary, backups, joining } = this.#shard;
     if (expect.epoch !== at || expect.configVersion !== version) return false;
@@ -291,7 +291,7 @@ export class World {
     borrowed.fill(0xee);
   }
 
-  /** For a failure's message. */
+  /** The status of every replica, for failure messages. */
   describe(): string {
     return [...this.nodes.values()]
       .map(({ member, replica }) => `${memberText(member)} ${JSON.stringify(replica.status())}`)

@@ -24,8 +24,8 @@ describeCalls({ "lead to another cluster": { advertised: () => other.address, en
 describe("an advertised address that leads to another node of the cluster", () => {
   it.each([
     ["the endpoint", true],
-    ["no endpoint", false],
-  ])("gets no call that is for its own node when it is %s", async (_, isEndpoint) => {
+    ["not an endpoint", false],
+  ])("does not misroute node-specific calls when it is %s", async (_, isEndpoint) => {
     const [first, second] = cluster.nodes as [ForwardedNode, ForwardedNode];
     for (const node of cluster.nodes) await node.advertised.set("refuse");
     await first.advertised.set(second.address);

@@ -1,5 +1,5 @@
-// Every kind of call, in a situation in which the advertised addresses do not lead to their
-// nodes. The calls must take effect in the cluster behind the endpoints, and in no other.
+// Every kind of call, while the advertised addresses do not lead to their nodes. The calls must
+// take effect in the cluster behind the endpoints, and in no other.
 import { once } from "node:events";
 import { createServer, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
@@ -15,7 +15,7 @@ import { type ForwardedCluster, startForwardedCluster } from "./forwarded-cluste
 
 export let cluster: ForwardedCluster;
 export let other: OneNode;
-/** Reach the nodes of the two clusters directly. */
+/** Clients that connect directly to each cluster, to verify results. */
 let witness: CacheClient;
 export let otherWitness: CacheClient;
 /** An origin that responds with the path, and a proxy cache that records its purges. */
@@ -60,7 +60,7 @@ type Trial = {
   readonly open: (more?: ConnectOptions) => Promise<CacheClient>;
   readonly worker: { readonly cache: string[]; readonly endpoints_only: boolean };
   readonly flags: readonly string[];
-  /** Unique to the trial, and on all nodes. */
+  /** Keys unique to the trial, spread over all nodes. */
   readonly keys: readonly string[];
   readonly name: string;
 };

@@ -46,7 +46,7 @@ const byTags: Record<string, (items: Items, tags: string[]) => Promise<unknown>>
 /** Every way to attach tags to a value, including from its loader. */
 const byLoadedTags: Record<string, (items: Items, tags: string[]) => Promise<unknown>> = {
   "a function of the value": (items, tags) => items.getOrLoad("k", () => "v", { tags: () => tags }),
-  "the same of many": (items, tags) =>
+  "a function of the value, in a batch": (items, tags) =>
     items.getOrLoadMany(["k"], () => ["v"], { tags: () => tags }),
   setTags: (items, tags) =>
     items.getOrLoad("k", ({ setTags }) => {

@@ -385,7 +385,7 @@ describe("a refusal", () => {
     expect(pending).toBe(4);
   });
 
-  it("of one item in a batch leaves the others alone", async () => {
+  it("of one item in a batch does not affect the others", async () => {
     const keys = cluster.keysOn("n1", 3);
     for (const node of cluster.nodes) {
       node.intercept = (_kind, request) => {

@@ -15,7 +15,7 @@ export class FakeAdmin {
   constructor(node: FakeNode, cluster: FakeCluster) {
     this.#node = node;
     this.#cluster = cluster;
-    /** A read of the control state. */
+    /** Wraps a control state read, adding `asOf` to its reply. */
     const dated = <Request, Reply>(answer: (request: Request) => Reply) => {
       return (request: Request) => ({ ...answer(request), asOf: this.#asOf() });
     };
@@ -141,7 +141,7 @@ export class FakeAdmin {
     return { total, serving: 0, underReplicated, unserved: ids, shortOfCopies };
   }
 
-  /** In an order that the client must not rely on. */
+  /** Returns the nodes in reverse order, since the client must not rely on the order. */
   #nodes(): cache.v1.NodeStatus.$Properties[] {
     const { nodes, shards, leader, removed, fenced } = this.#cluster;
     const { State } = cache.v1.NodeAddress;

@@ -1,5 +1,5 @@
-// A cluster of fake nodes over the real wire: real gRPC servers in this process in front of one
-// Map, with a shard map that tests change, and nodes that can be stopped, hung or told to refuse.
+// A fake cluster of in-process gRPC servers backed by one Map. Tests can change its shard map, and
+// make nodes stop, hang or reject requests.
 
 import { cache } from "../../src/gen/messages.js";
 import { defaultNamespaceConfig, type NamespaceConfig } from "../../src/model/namespace-config.js";
@@ -43,7 +43,7 @@ export class FakeCluster implements AsyncDisposable {
   /** Admin request ids and the index of their change. */
   readonly changes = new Map<string, number>();
   shards: cache.v1.ShardRecord.$Properties[] = [];
-  /** undefined = quorum is lost: no shard serves, and responses are unconfirmed. */
+  /** Undefined when the quorum is lost: no shard serves, and responses are unconfirmed. */
   leader: string | undefined = "n1";
   /** Whether the desired state is reached. No-op requests are then rejected, as on real nodes. */
   settled = false;
@@ -128,7 +128,7 @@ export class FakeCluster implements AsyncDisposable {
     return keys;
   }
 
-  /** Applies a change of a namespace once per request id; returns its index. */
+  /** Applies an admin change once per request id; returns its index. */
   change(requestId: string, apply: (index: number) => void): number {
     const remembered = this.changes.get(requestId);
     if (remembered !== undefined) return remembered;

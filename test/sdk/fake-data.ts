@@ -153,7 +153,7 @@ export class FakeData {
     };
   }
 
-  /** Refuses as a real node would: on the test's instruction, by ownership, by epoch. */
+  /** Throws any injected error, then checks namespace, epoch and ownership like a real node. */
   #admit(kind: string, request: Routed): void {
     this.#refuseIfReported(kind, request);
     if (!this.#cluster.namespaces.has(request.namespace ?? "")) {

@@ -1,5 +1,5 @@
-// One fake node: a real gRPC server that serves the fake cluster's state, keeps a record of the
-// calls it got, and misbehaves on demand.
+// One fake node: a real gRPC server that serves the fake cluster's state, records its calls, and
+// misbehaves on demand.
 
 import {
   Metadata,
@@ -23,7 +23,7 @@ import { FakeAdmin } from "./fake-admin.js";
 import type { FakeCluster } from "./fake-cluster.js";
 import { FakeData } from "./fake-data.js";
 
-/** A refusal of a fake node. */
+/** An error returned by a fake node. */
 export class Refusal extends Error {
   readonly code: ErrorCode;
   readonly shard: cache.v1.ShardRecord.$Properties | undefined;
@@ -44,7 +44,7 @@ export class Refusal extends Error {
   }
 }
 
-/** One call as a node saw it; of a session, the operations of one kind in one frame. */
+/** A received call. On a request stream, one frame's operations of one kind. */
 export type SeenCall = { readonly method: string; readonly items: number };
 
 type Unary = ServerUnaryCall<unknown, unknown>;
@@ -57,13 +57,13 @@ export class FakeNode {
   /** The node id in its responses. */
   name: string;
   readonly calls: SeenCall[] = [];
-  /** Frames of sessions. */
+  /** The number of request stream frames received. */
   frames = 0;
-  /** The traces that calls belong to, as the header `traceparent` has them. */
+  /** The `traceparent` of each traced call. */
   readonly traces: string[] = [];
   /** Tags that a session's client cancelled. */
   readonly cancelled: number[] = [];
-  /** Does not answer while true, and never answers what arrived meanwhile. */
+  /** While true, incoming requests are dropped without a response. */
   hung = false;
   /** Requests are answered once this is resolved. */
   gate: Promise<void> = Promise.resolve();

@@ -1,5 +1,5 @@
 // Real nodes in this process, each of which advertises the address of a forwarder. The nodes reach
-// each other directly, so a test decides what only their clients can reach.
+// each other directly, so a test can change reachability for clients alone.
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -12,7 +12,7 @@ import { Forwarder } from "./forwarder.js";
 
 export type ForwardedNode = {
   readonly id: string;
-  /** Where it listens. */
+  /** Its listen address. */
   readonly address: string;
   readonly advertised: Forwarder;
   /** The number of configuration reloads. */

@@ -9,9 +9,9 @@ export type Behaviour = "refuse" | "drop" | (string & {});
 
 export class Forwarder implements Disposable {
   readonly address: string;
-  /** Accepted since the last {@link set}. */
+  /** Connections accepted since the last {@link set}. */
   connections = 0;
-  /** Those of them that carry plain frames. */
+  /** Those connections that use the frame protocol. */
   readonly frameSockets: Socket[] = [];
   /** Imitates an earlier release, which sends no cluster id on a socket. */
   hidesCluster = false;

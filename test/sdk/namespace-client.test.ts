@@ -48,7 +48,7 @@ it("rejects a string in place of a list or options", async () => {
 });
 
 it("warns once of options that it ignores, and of seconds given as milliseconds", async () => {
-  // Another test of this process may have been warned already.
+  // Another test in this process may already have triggered the warnings.
   warned.clear();
   const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => undefined);
   const items = new FakeCache().namespace("default", { codec: text });

@@ -55,7 +55,7 @@ export class VirtualTime {
 const wayMs = 0.5;
 const bucketMs = 100;
 
-/** A node, and what reached it in each tenth of a second. */
+/** A node, with its connection and request counts per 100 ms. */
 export class SimulatedNode {
   readonly address: string;
   readonly connections: number[] = [];
@@ -69,7 +69,7 @@ export class SimulatedNode {
     this.address = address;
   }
 
-  /** Every connection breaks. */
+  /** Drops every connection. */
   disconnect(): void {
     const lost = [...this.linked];
     this.linked.clear();
@@ -192,7 +192,9 @@ export class SimulatedClient {
     new OperationRun(this.#parts, operation, {}, done, failed).begin();
   }
 
-  /** As a stream does: sends once there is a connection, and fails at once where there is none. */
+  /**
+   * Like a request stream: sends once connected, and fails immediately if connecting has failed.
+   */
   #submit(attempt: Attempt): void {
     const { time } = this.#world;
     const channel = this.#pool.channel(attempt.address).getChannel();

@@ -18,7 +18,7 @@ import { home } from "../support/machine.js";
 const nodes = ["n1", "n2", "n3"];
 const days = 10;
 const workers = 16;
-/** Nodes read their files once a second. */
+/** Long enough for nodes to reload their TLS files, which they check once a second. */
 const readMs = 2500;
 
 const say = (text: string): void => void process.stdout.write(`${text}\n`);
@@ -57,7 +57,7 @@ class Application {
     }
   }
 
-  /** Ends it. Returns how many operations failed. */
+  /** Stops the load and returns the number of failed operations. */
   async stop(): Promise<number> {
     this.#isOver = true;
     await this.#work;

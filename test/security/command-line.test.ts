@@ -114,7 +114,7 @@ describe("cachectl", () => {
     expect(await pageOf(await issue())).toMatchObject({ status: 200 });
   });
 
-  it("reads its profiles and a token's file as Windows saves them", async () => {
+  it("reads its profiles and token files with Windows encodings", async () => {
     const file = join(home, "holdfast", "profiles.json");
     const before = readFileSync(file, "utf8");
     const token = (await run("--profile admin user token admin")).out;
@@ -127,7 +127,7 @@ describe("cachectl", () => {
     writeFileSync(file, before);
   });
 
-  it("reads keys from files, and leaves no key, value or token behind", async () => {
+  it("reads keys from files, and leaks no key, value or token", async () => {
     const [key, value] = ["key-f3c1", "value-9a7e"];
     const file = join(home, "key");
     writeFileSync(file, `${key}\n`);

@@ -39,7 +39,7 @@ for (const definition of Object.values(ours) as unknown as ServiceDefinition[]) 
 const { "grpc.health.v1.Health": health } = loadSync(healthProto);
 for (const method of Object.values(health as ServiceDefinition)) methods.set(method.path, method);
 
-/** The rows of the documented table, and the methods that each covers. */
+/** The methods that each row of the documented table covers. */
 const listeners: Readonly<Record<string, readonly string[]>> = {
   "health checks, `/livez`, `/readyz`, `/readyz/copies`": [
     "Health/Check",
@@ -110,7 +110,7 @@ const pathOf = (name: string): string => {
   return `/cache.v1.${name.includes("/") ? name : `AdminService/${name}`}`;
 };
 
-/** The documented table of which callers each listener admits. */
+/** Parses the documented table of which callers have each kind of access. */
 function documented(): { door: string; allowed: Record<string, boolean> }[] {
   const page = readFileSync(new URL("../../docs/operations/security.md", import.meta.url), "utf8");
   const lines = page.split("\n");
@@ -297,7 +297,7 @@ describe("every gRPC method", () => {
     expect(listed.filter((path) => accessRuleOf(path) === undefined)).toEqual([]);
   });
 
-  it.each(documented())("admits only authorized callers: $door", async ({ door, allowed }) => {
+  it.each(documented())("admits only authorized callers: $access", async ({ door, allowed }) => {
     const paths = (listeners[door] ?? []).map(pathOf).filter((path) => methods.has(path));
     expect(paths.length).toBeGreaterThan(0);
     const results: string[] = [];

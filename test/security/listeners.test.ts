@@ -213,7 +213,7 @@ it("makes a client drop its cache when only one of its two connections has chang
   await eventually(() => expect(target.pushed).toEqual([flush, flush]));
 });
 
-it("gives a waiting load nothing that is written after its user was deleted", async () => {
+it("denies a waiting load a value written after its user was deleted", async () => {
   const { node, authority, admin } = cluster.first;
   const token = await cluster.user("waiter", ["writer shop"]);
   await using client = await connect({

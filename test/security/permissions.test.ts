@@ -139,7 +139,7 @@ describe.each(["proxy", "cluster"] as const)("over the %s port", (port) => {
     const wrong: string[] = [];
     // QUIT comes last.
     for (const one of cases.toSorted((a, b) => +(a.name === "quit") - +(b.name === "quit"))) {
-      // Without arguments it reports the missing credentials itself.
+      // Without arguments HELLO reports the missing credentials itself.
       if (one.name === "hello" && !tokens.has(who)) continue;
       const reply = await client.call(...one.words);
       if (isDenial(reply) === expected(who, one) && one.name !== "hello")
@@ -196,7 +196,7 @@ describe("over HTTP", () => {
     const wrong: string[] = [];
     for (const [at, one] of carried.entries()) {
       const denied = [all.statusCode === 401 || isDenial(replies[at]?.error)];
-      // Commands on items share two permissions, so one of each is enough for the other forms.
+      // Data commands share two permissions, so one of each is enough for the other forms.
       if (isClientCommand(one.command) || ["get", "set"].includes(one.name)) {
         for (const [path, body] of [
           [`/${one.words.join("/")}`],
@@ -249,7 +249,7 @@ describe("over HTTP", () => {
   });
 });
 
-it("shows and changes nothing of one team through any command of another", async () => {
+it("lets no command of one tenant read or change another tenant's state", async () => {
   const secret = "secret-of-shop";
   const token = await cluster.user(secret, ["writer shop"]);
   const root = await cluster.redis(cluster.root);

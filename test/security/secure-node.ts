@@ -101,7 +101,7 @@ export function clientAs(address: string, ca: string, { token, cert }: Shown): C
   return new Client(address, secured, { "grpc.ssl_target_name_override": "localhost" });
 }
 
-/** The status and text of a page. */
+/** Sends an HTTPS GET with these credentials. */
 export function pageAs(
   address: string,
   ca: string,

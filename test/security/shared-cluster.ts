@@ -95,7 +95,7 @@ export async function startSharedCluster() {
       if (replies.some((reply) => reply !== "OK")) throw new Error(`cannot connect: ${replies}`);
       return client;
     },
-    /** Resolves with the head of the response. Without a body the request is a GET. */
+    /** Resolves once the response headers arrive. Sends a GET if there is no body. */
     http(token: string | undefined, path: string, body?: unknown, more = {}) {
       const headers = { ...(token && { authorization: `Bearer ${token}` }), ...more };
       const options = { agent, headers, method: body === undefined ? "GET" : "POST" };

@@ -62,12 +62,12 @@ it("is excluded when the cluster has a leader that grants it no lease", () => {
 });
 
 it.each([
-  ["leads", { leader: "n4" }],
+  ["is the leader", { leader: "n4" }],
   ["serves", { leader: "n1", lease: true }],
-  ["waits for the founding of its cluster", { waitsFor: "n2" }],
+  ["waits for its cluster to bootstrap", { waitsFor: "n2" }],
   ["is a voter that may be the last one", { voters: { votes: true } }],
-  ["has reached others, who have no leader, either", { reached: ["n1"] }],
-  ["ends", { leader: "n1", leaving: true }],
+  ["reaches peers that also have no leader", { reached: ["n1"] }],
+  ["is shutting down", { leader: "n1", leaving: true }],
 ])("is not excluded while it %s", (_what, facts) => {
   expect(nodeWith(facts).pass(60)).toBe(false);
 });

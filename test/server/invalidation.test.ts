@@ -98,7 +98,7 @@ it("waits until a silent near cache can no longer serve, or reports it", async (
   });
   silent.write({ client_id: "silent", positions: [{ shard: 0 }] });
   let probe = 0;
-  /** The start of the second in which the client may use what it received. */
+  /** Sends a probe and returns its start time, from which the client may serve for a second. */
   const probed = async (): Promise<number> => {
     const startedAt = performance.now();
     silent.write({ probe: ++probe });

@@ -146,7 +146,7 @@ describe("the launcher", () => {
     await eventually(async () => expect(await isReachable(port + 100)).toBe(false));
   });
 
-  it("says which port is in use before it starts anything", async () => {
+  it("reports a port in use before it starts anything", async () => {
     const data = scratch();
     const port = basePort();
     const other = createServer().listen(port + 1, "127.0.0.1");

@@ -96,7 +96,7 @@ it("ranks a collection by the memory of all its elements, under the key that cli
   expect(contents?.live.bytes).toBe(bytes);
 });
 
-it("advises a move that saves loads, with the command that makes it", async () => {
+it("recommends a memory move that reduces misses, and prints its command", async () => {
   const pages = await create("pages", { max_bytes: "1mb" });
   const users = await create("users", { max_bytes: "64kb" });
   const random = new Random(1);

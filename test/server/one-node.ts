@@ -63,7 +63,7 @@ export type OneNode = AsyncDisposable & {
  */
 export async function startOneNode({
   leaseMs = 10_000,
-  /** More flags of the node. */
+  /** Additional node flags. */
   flags: given = {} as Readonly<Record<string, string>>,
 } = {}): Promise<OneNode> {
   const data = mkdtempSync(join(tmpdir(), "holdfast-node-"));

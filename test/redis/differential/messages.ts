@@ -1,6 +1,6 @@
 // Commands and replies as plain values, and functions to inspect them.
 
-/** Arguments, with one character for each byte. */
+/** A command's name and arguments as Latin-1 strings. */
 export type Command = readonly string[];
 
 /** A scalar starts with its RESP type: "$text", ":1", "-ERR …". The pairs of a map are flat. */
@@ -27,7 +27,7 @@ export const mapScalars = (reply: Reply, change: (scalar: string) => string): Re
 export const has = (command: Command, option: string): boolean =>
   command.some((arg) => arg.toUpperCase() === option);
 
-/** Whether the command has one of the names, which have spaces between them. */
+/** Whether the command has one of the space-separated names. */
 export const isOneOf = (command: Command, names: string): boolean =>
   names.split(" ").includes(nameOf(command));
 

@@ -15,7 +15,7 @@ import { hourMs } from "./values.js";
 
 type Rule = (reply: Reply, command: Command, epoch: number) => Reply;
 
-/** @param width the number of scalars that stay together */
+/** @param width the number of scalars in each sorted tuple */
 function sorted(reply: Reply, width = 1): Reply {
   return withItems(reply, (items) => {
     const rows = items.flatMap((_, at) => (at % width === 0 ? [items.slice(at, at + width)] : []));
@@ -26,7 +26,7 @@ function sorted(reply: Reply, width = 1): Reply {
 const typeOnly = (reply: Reply): Reply =>
   mapScalars(reply, (scalar) => (/^[$:,]/.test(scalar) ? scalar.charAt(0) : scalar));
 
-/** A positive count promises distinct elements, so their number is compared too. */
+/** A positive count guarantees distinct elements, so their number is compared too. */
 const sample: Rule = (reply, [, , count = "", withValues]) => {
   if (!(Number(count) > 0)) return typeOnly(reply);
   const scalars = itemsOf(reply).flatMap((item) => (typeof item === "string" ? item : item.items));
@@ -51,7 +51,7 @@ const time =
       return `${Math.round(ms / hourMs)} hours`;
     });
 
-/** Masks the idle or delivery time, which is the last field but one of a pending entry. */
+/** Masks the idle or delivery time, which is the second-to-last field of a pending entry. */
 const pendingEntries = (reply: Reply): Reply =>
   withItems(reply, (entries) =>
     entries.map((entry) =>
@@ -63,7 +63,7 @@ const pendingEntries = (reply: Reply): Reply =>
 
 const unspecifiedFields = /^\$(?:radix-tree-\w+|idle|inactive|seen-time|active-time)$/;
 
-/** The order of a map is lost on its way through a Lua table. */
+/** A Lua table does not preserve the order of a map. */
 const sortedMaps = (reply: Reply): Reply =>
   typeof reply === "object" && reply.type === "%" ? sorted(reply, 2) : reply;
 

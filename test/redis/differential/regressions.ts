@@ -134,7 +134,7 @@ export const regressions: Readonly<Record<string, Case>> = {
       direct("MEMORY USAGE k SAMPLES -1", "MEMORY USAGE k SAMPLES x", "MEMORY USAGE k SAMPLES 5"),
     ],
   },
-  "LPOS names the option whose value is no integer": {
+  "LPOS names the option whose value is not an integer": {
     steps: [direct("LPOS l a COUNT x", "LPOS l a MAXLEN x")],
   },
   "SORT BY nosort DESC reverses a list": {

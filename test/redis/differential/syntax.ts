@@ -7,7 +7,7 @@
 //   [ a | b ] the same, or nothing
 //   { a }     one to four times
 //   #{ a }    the same, preceded by the number of repetitions
-//   < a >     up to some hundred times
+//   < a >     up to 300 times
 import type { Random } from "../../../src/base/random.js";
 import { below } from "./values.js";
 

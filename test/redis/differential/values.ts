@@ -32,7 +32,7 @@ const styles: readonly ((n: number) => string)[] = [
   (n) => "a".repeat(n % 90) + "\0\xff".slice(0, n % 3) + "b".repeat(n / 90),
 ];
 
-/** Every episode starts with these keys, which commands get occasionally instead of their own. */
+/** Every episode starts with these keys. Commands occasionally use them to provoke WRONGTYPE. */
 export const otherTypes = [
   ["SET", "{k}other1", "text"],
   ["HSET", "{k}other2", "field", "1"],
@@ -46,7 +46,7 @@ const kinds = args("string counter float hll hash set list zset lexset geo strea
 
 /**
  * The placeholders for one episode, which has its own element style and number of elements.
- * @param kind the placeholder of the keys that commands on any type mostly get
+ * @param kind the default key placeholder for type-independent commands
  * @param epoch the start of the episode, in milliseconds since 1970
  */
 export function placeholders(
@@ -95,7 +95,7 @@ export function placeholders(
     integer: mostly(() => signed(100), edgeIntegers),
     index: mostly(() => signed(random.pick([3, range])), edgeIntegers),
     count: mostly(() => below(random, random.pick([4, range])), edgeIntegers),
-    // A huge negative count asks for a reply that never ends.
+    // A huge negative count would produce an endless reply.
     sample: mostly(() => signed(random.pick([3, range])), ["", "x", "2147483648"]),
     offset: mostly(() => below(random, random.pick([20, 5000])), ["-1", "", "x", "4294967296"]),
     bit: mostly(() => below(random, 2), ["2", "-1", ""]),

@@ -2,7 +2,7 @@
 // not allowed.
 
 export const sameWaits: Readonly<Record<string, string>> = {
-  "waits that end at once": `
+  "blocking commands that return promptly": `
     RPUSH l 1 2 3 4 5 6 7 8
     BLPOP l 0
     BRPOP l 1
@@ -32,7 +32,7 @@ export const sameWaits: Readonly<Record<string, string>> = {
     BZMPOP 0 1 z MIN COUNT 5
     BZMPOP 0.01 1 z MAX
     BZMPOP -1 1 z MAX`,
-  "waits in transactions": `
+  "blocking commands in transactions": `
     MULTI
     BLPOP none 0
     BLMOVE {n}a {n}b LEFT LEFT 0

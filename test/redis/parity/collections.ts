@@ -168,7 +168,7 @@ export const sameCollections: Readonly<Record<string, string>> = {
     ZADD {t}s 1 a
     GET {t}a
     SCAN 0 TYPE zset COUNT 1000 MATCH {t}a`,
-  "comparisons of sets": `
+  "set algebra": `
     SADD {t}a 1 2 3
     SADD {t}b 2 3 4
     SINTER {t}a {t}b
@@ -236,7 +236,7 @@ export const sameCollections: Readonly<Record<string, string>> = {
     HSET h f v
     SETBIT h 0 1
     BITCOUNT h`,
-  "sorting and copies": `
+  "SORT and COPY": `
     RPUSH {t}l 3 1 2 10
     SORT {t}l
     SORT {t}l DESC LIMIT 1 2
@@ -263,7 +263,7 @@ export const sameCollections: Readonly<Record<string, string>> = {
     COPY {t}a {t}a
     COPY {t}none {t}b
     COPY {t}a {t}b DB x`,
-  "settings and helps": `
+  "CONFIG and HELP": `
     CONFIG GET hash-max-listpack-entries
     CONFIG SET hash-max-ziplist-entries 64 hash-max-listpack-value 32
     CONFIG GET hash-max-listpack-entries
@@ -275,7 +275,7 @@ export const sameCollections: Readonly<Record<string, string>> = {
     CONFIG RESETSTAT
     CONFIG REWRITE
     OBJECT HELP more`,
-  "transactions with other commands between": `
+  "transactions with keyless commands": `
     WATCH k
     MULTI
     SET k 1

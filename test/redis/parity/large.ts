@@ -102,7 +102,7 @@ const makers: Readonly<Record<string, readonly Maker[]>> = {
   ],
 };
 
-/** Fills a collection, so that it is in pages from the first request on. */
+/** Fills a collection, so that it is already paged at the first request. */
 const beginnings: Readonly<Record<string, (at: number) => string>> = {
   "a large sorted set": (at) => `ZADD z ${at % 17} member:${at}`,
   "a large sorted set with equal scores": (at) => `ZADD z 0 member:${at}`,

@@ -1,7 +1,7 @@
 // Redis parity cases: key listings and connection commands. See requests.ts.
 
 export const sameListings: Readonly<Record<string, string>> = {
-  "the listing of keys": `
+  "SCAN and KEYS": `
     SCAN 0
     SET k v
     SCAN 0
@@ -195,7 +195,7 @@ export const sameListings: Readonly<Record<string, string>> = {
     SPUBLISH c m
     SUNSUBSCRIBE
     SUNSUBSCRIBE c`,
-  "messages in the third version": `
+  "Pub/Sub in RESP3": `
     HELLO 3 AUTH
     CLIENT TRACKING OFF
     SUBSCRIBE c
@@ -223,7 +223,7 @@ export const sameListings: Readonly<Record<string, string>> = {
     SPOP s 1
     CONFIG GET save
     SCAN 0 MATCH none COUNT 1000`,
-  "the connection": `
+  "connection commands": `
     PING
     PING a b
     ping hello

@@ -91,7 +91,7 @@ describe.skipIf(minor === undefined)("compared with redis-server", () => {
     expect(await send(listener.proxy, lines)).toEqual(await send(newer.port, lines));
   });
 
-  it("exchanges HyperLogLogs of every size with it, as strings", async () => {
+  it("exchanges HyperLogLogs of every size with Redis, as strings", async () => {
     const [ours, theirs] = [listener.client(), new Redis(port, "127.0.0.1")];
     for (const size of [0, 1, 70, 1500, 30_000]) {
       const elements = Array.from({ length: size }, (_, at) => `${"x".repeat(at % 19)}${at}`);
@@ -154,7 +154,7 @@ describe.skipIf(minor === undefined)("compared with redis-server", () => {
     expect(ours.map(normalize)).toEqual(theirs.map(normalize));
   });
 
-  it("needs the permission to write for every command that Redis flags as a write", async () => {
+  it("requires write permission for every command that Redis flags as a write", async () => {
     const theirs = new Redis(port, "127.0.0.1");
     const table = (await theirs.call("COMMAND")) as [string, number, string[]][];
     theirs.disconnect();

@@ -174,7 +174,7 @@ export const sameRequests: Readonly<Record<string, string>> = {
     TTL n
     INCRBYFLOAT n 0.5
     TTL n`,
-  "numbers with a fraction": `
+  "floating-point increments": `
     INCRBYFLOAT f 1
     INCRBYFLOAT f 0.25
     SET f 3
@@ -280,7 +280,7 @@ export const sameRequests: Readonly<Record<string, string>> = {
     EXPIRE
     TTL
     PERSIST`,
-  "keys of any kind": `
+  "generic key commands": `
     SET {t}a 1
     RENAME {t}a {t}b
     RENAME {t}a {t}b
@@ -329,7 +329,7 @@ export const sameRequests: Readonly<Record<string, string>> = {
     DBSIZE
     FLUSHALL SYNC
     RANDOMKEY`,
-  "values of the wrong kind": `
+  "WRONGTYPE errors": `
     HSET h f v
     SADD s m
     SET k v

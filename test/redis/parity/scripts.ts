@@ -1,14 +1,14 @@
 // Redis parity cases for scripts. See requests.ts.
 
 export const sameScripts: Readonly<Record<string, string>> = {
-  "scripts that name no keys": `
+  "scripts without declared keys": `
     EVAL "redis.call('set','k','1'); redis.call('incr','k'); return redis.call('get','k')" 0
     EVAL "return redis.call('mget','{k}1','k')" 0
     EVAL "redis.call('ping'); return redis.call('exists','another')" 0
     EVAL_RO "return redis.call('get','k')" 0
     EVAL_RO "return redis.call('del','k')" 0
     GET k`,
-  "the libraries of scripts": `
+  "Lua libraries": `
     EVAL "return cmsgpack.pack({1,2,'a'})" 0
     EVAL "return cmsgpack.pack(0.1, -1099511627776, 300, -1, -200, true, false, nil)" 0
     EVAL "return cmsgpack.pack({a=1}, {}, string.rep('x', 40))" 0
@@ -32,7 +32,7 @@ export const sameScripts: Readonly<Record<string, string>> = {
     EVAL "return {tostring(1e15), tostring(123456789012), tostring(0.1)}" 0
     EVAL "return {tostring(1e-5), tostring(-1.5e300)}" 0
     EVAL "return {1e15 .. '', 2^53 .. '', 10/4 .. '', 100 .. ''}" 0`,
-  "the numbers of scripts": `
+  "Lua numbers": `
     EVAL "return {0x100000000, 0xFFFFFFFF, -0x80000000, 2 * 0x100000000 + 5 % 0x100000000}" 0
     EVAL "return {tonumber('0x100000000'), '0x1FFFFFFFF' + 0, tonumber('ffffffffffff', 16)}" 0
     EVAL "return {tonumber('0xff', 16), tonumber(11, 2), tonumber('zz', 36), tonumber('12', 2)}" 0
@@ -52,7 +52,7 @@ export const sameScripts: Readonly<Record<string, string>> = {
     EVAL "return string.format('%e %.0e %.2e %f %5.1f', 12345.678, 9.6, 0, 1/0, -0.04)" 0
     EVAL "return string.format('%.0f %.0f %.2f %.0f %g', 2.5, 3.5, 2.675, 1e21, 5e-324)" 0
     EVAL "return string.format('%5s|%-5s|%.2s|%q|%%', 1, 2.5, 'abc', 'a\\\\nb')" 0`,
-  "patterns of scripts": `
+  "Lua patterns": `
     EVAL "return {string.find('hello world', 'o w')}" 0
     EVAL "return {string.find('hello', 'l+')}" 0
     EVAL "return {string.find('a.b', '.', 2, true)}" 0
@@ -103,7 +103,7 @@ export const sameScripts: Readonly<Record<string, string>> = {
     EVAL "return cjson.encode(cjson.decode('{}'))" 0
     EVAL "return cjson.encode(cjson.decode('[]'))" 0
     EVAL "return tostring(cjson.decode('[true,false]')[2])" 0`,
-  "scripts that leave something behind": `
+  "isolation between scripts": `
     EVAL "return _G" 0
     EVAL "return setmetatable({1}, {__index=function(_, name) error('no field ' .. name) end})" 0
     EVAL "return 1" 0
@@ -112,7 +112,7 @@ export const sameScripts: Readonly<Record<string, string>> = {
     EVAL "return type(string.x)" 0
     EVAL "table.insert(table, 1) return 3" 0
     EVAL "return #table" 0`,
-  "what scripts return": `
+  "script return values": `
     EVAL "return {double=3.5}" 0
     EVAL "return {map={a=1}}" 0
     EVAL "return {set={a=true}}" 0
@@ -127,7 +127,7 @@ export const sameScripts: Readonly<Record<string, string>> = {
     EVAL "redis.setresp(3); return tostring(redis.call('get','none'))" 1 none
     EVAL "redis.setresp(3); return {true, false}" 0
     EVAL "redis.setresp(5)" 0`,
-  "the first line of scripts": `
+  "script shebang lines": `
     EVAL "#!lua\\nreturn 1" 0
     EVAL "#!lua flags=no-writes\\nreturn redis.call('set','x',1)" 1 x
     EVAL "#!lua flags=no-writes,allow-stale\\nreturn redis.call('get','x')" 1 x

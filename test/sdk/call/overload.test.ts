@@ -17,7 +17,7 @@ class SlowNode {
   /** The length of the client's event loop turn, and whether its timers precede its reads. */
   turnMs = stepMs;
   sweepsFirst = false;
-  /** How many calls of each kind have ended in each way. */
+  /** Call counts by kind and outcome. */
   ends: Record<string, number> = {};
   hasHeardOfShedding = false;
   readonly #queue: { readonly tag: number }[] = [];

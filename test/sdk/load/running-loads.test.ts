@@ -96,7 +96,7 @@ describe("a failing origin with a stale value available", () => {
       else expect(await items.getOrLoadMany(["k"], fail, options)).toEqual(["old"]);
       await new Promise(setImmediate);
     };
-    // The first failure may be an accident.
+    // The first failure may be transient.
     for (let call = 0; call < 20; call++) await request();
     expect(fail).toHaveBeenCalledTimes(2);
     cache.advance(499);

@@ -216,7 +216,7 @@ describe("with a local cluster", () => {
   });
 
   it("a purge worker accepts every field", async () => {
-    // The HTTP server of Node.js rejects the methods that Varnish takes.
+    // A raw TCP server, since Node's HTTP server rejects Varnish's purge methods.
     const success = 'HTTP/1.1 200 OK\r\nConnection: close\r\n\r\n{"success":true}';
     const proxy = createServer((socket) => {
       socket.on("error", () => undefined).once("data", () => socket.end(success));
@@ -237,7 +237,7 @@ describe("with a local cluster", () => {
         { cloudflare: "zone", token: "token", per_second: 5, api },
       ],
     };
-    // As `name: value` in the text, or at the start of a line of the example.
+    // The guide writes fields as `name: value`, in the text or in the example.
     const documentation = page("guides/cdn-purge.md").replace(/```ts.*?```/gs, "");
     expectAllFields(config, documentation, /(?:`|^[ -]*)(\w+): /gm);
     await runWorker("purge", config);
@@ -263,7 +263,7 @@ describe("with a local cluster", () => {
     for (const name of ["users", "prices"]) {
       await client.admin.createNamespace(name, { max_bytes: "1mb", origin: "read_through" });
     }
-    // In the first column of the table.
+    // The guide lists fields in the first column of its table.
     const [table = ""] = /^\| Field \|.*?\n\n/ms.exec(page("guides/postgres-cdc.md")) ?? [];
     expectAllFields(config, table, /(?<=^\| [^|]*)`(\w+)`/gm);
     await runWorker("origin", config);

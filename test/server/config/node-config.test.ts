@@ -123,10 +123,10 @@ describe("configuration file variants", () => {
   const forms: [name: string, content: string | Uint8Array][] = [
     ["plain", text],
     ["with a byte-order mark", `\ufeff${text}`],
-    ["with old line ends", text.replaceAll("\r\n", "\r")],
+    ["with CR line endings", text.replaceAll("\r\n", "\r")],
     ["in UTF-16 with a mark", Buffer.from(`\ufeff${text}`, "utf16le")],
     ["in UTF-16 without one", Buffer.from(text, "utf16le")],
-    ["in UTF-16 the other way round", big],
+    ["in big-endian UTF-16", big],
   ];
   it.each(forms)("%s", (_name, content) => {
     expect(read(file(content))).toMatchObject({ id: "n1", zone: "zürich" });
@@ -185,7 +185,7 @@ describe("a one-line error for", () => {
     ["text that is not JSON", "{", /cannot read .*config.json/],
     ["a list", [], /config.json must contain a JSON object/],
     ["an unknown field", { idd: "n1" }, /unknown field "idd"; valid fields are id, data/],
-    ["a number for a text", { id: 1 }, /config.json: id must be a string/],
+    ["a number for a string", { id: 1 }, /config.json: id must be a string/],
     ["text for a number", { leaseMs: "x" }, /config.json: leaseMs must be a number/],
     ["peers that are a list", { peers: [] }, /peers must be an object of id: address/],
     [
@@ -201,7 +201,7 @@ describe("a one-line error for", () => {
     ["an empty zone", { id: "n1", data: "d", zone: "" }, /zone is empty; give a value or omit it/],
     ["an empty directory", { id: "n1", data: " " }, /data is empty; give a value/],
     ["nothing", "\n", /cannot read .*config.json: it is empty/],
-    ["a comma too many", '{"id": "n1",\n}', /it is not valid JSON; line 2 has an unexpected }/],
+    ["a trailing comma", '{"id": "n1",\n}', /it is not valid JSON; line 2 has an unexpected }/],
     ["its end missing", '{"id": "n1"\n', /it is not valid JSON; unexpected end of file/],
     [
       "text of another encoding",

@@ -89,7 +89,7 @@ it("the banner counts the nodes that are alive", () => {
   expect(alive).not.toContain("127.0.0.1:15103");
 });
 
-it("a node that died is started again; one whose store is damaged gets an empty one first", () => {
+it("the exit notice suggests a restart, or an empty store if the old one is corrupt", () => {
   const [node] = planCluster(request());
   if (node === undefined) throw new Error("no node was planned");
   const start = `npx holdfast --config ${node.config}`;

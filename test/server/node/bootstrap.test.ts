@@ -84,7 +84,7 @@ it("a shared voter list creates one cluster once all voters are up", async () =>
   await eventually(() => expect(n1.node.lostVotes).toEqual(["n3"]));
   await eventually(() => expect([warnings("n1"), warnings("n3")]).toEqual([["n3"], ["n3"]]));
 
-  // A node that took part no longer needs this setting, since it knows the others by store id.
+  // Restarted voters need no new bootstrap, since they know each other by store id.
   await stop("n1");
   await stop("n2");
   const [one, two] = [await start("n1"), await start("n2")];

@@ -49,7 +49,7 @@ it("shares a given zone, and the machine's certificate", () => {
   expect(second).toContain("zone=rack-1 tls-cert=/c/a.pem tls-key=/c/a.key");
 });
 
-it("refuses what cannot be shared, and says why", () => {
+it("rejects memory, ports and counts that cannot be divided", () => {
   expect(() => planned(8, "--memory", "64mb")).toThrow(/too small for 8 processes/);
   expect(() => planned(2, "--memory", "64gb")).toThrow(/exceeds the 31gb/);
   expect(planned(2, "--memory", "62gb")).toHaveLength(2);
