@@ -46,7 +46,7 @@ function findings(rule: (file: HouseFile) => Finding[], files: readonly HouseFil
   return files.flatMap(rule).map(({ at, message }) => `${at} ${message}`);
 }
 
-it("opens every file with a comment that says what it holds", () => {
+it("opens every file with a comment that describes it", () => {
   expect(findings(openingComment, written)).toEqual([]);
 });
 
@@ -86,7 +86,7 @@ it("builds an assertion's message only when it fails", () => {
   expect(findings(cheapAssertion, shipped)).toEqual([]);
 });
 
-it("dials every gRPC connection in one way", () => {
+it("dials every gRPC connection through targetOf", () => {
   expect(findings(dialledByName, shipped)).toEqual([]);
 });
 
@@ -98,7 +98,7 @@ it("keeps src/ports to types", () => {
   expect(findings(portsAreTypes, shipped)).toEqual([]);
 });
 
-it("mentions no path of one machine and no package host", () => {
+it("contains no machine-specific path or package registry host", () => {
   expect(findings(noForeignWords, paths.filter((path) => textual.test(path)).map(read))).toEqual(
     [],
   );

@@ -1,5 +1,5 @@
-// A clock for tests whose clients and servers live in this one process: time passes only when all
-// of them have nothing left to do, so that it does not matter how fast the machine is.
+// A virtual clock for tests whose clients and servers share this process. It advances with event
+// loop turns, so results do not depend on the machine's speed.
 import { syncBuiltinESMExports } from "node:module";
 import promises from "node:timers/promises";
 import { afterEach, beforeEach, vi } from "vitest";
@@ -12,7 +12,7 @@ const turnsPerMs = 6;
 
 const delayOfNode = promises.setTimeout;
 
-/** `setTimeout` of `node:timers/promises`, which vitest leaves as it is, on the test's clock. */
+/** `setTimeout` of `node:timers/promises` on the fake clock, since vitest does not replace it. */
 function delay<T>(
   ms = 0,
   value?: T,

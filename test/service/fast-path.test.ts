@@ -38,7 +38,7 @@ it("declines a request with another epoch", () => {
   expect([4, 5, 6].map((at) => get("loose", at))).toEqual([undefined, "miss", undefined]);
 });
 
-it.each(["release", "new primary", "seal"])("serves no more after a %s", (change) => {
+it.each(["release", "new primary", "seal"])("stops serving after a %s", (change) => {
   const { plain, driver, get, set } = listener();
   plain.begin();
   expect(set("a")).toBe(true);

@@ -27,7 +27,7 @@ function request(stage: Stage, node: SimNode, call: AdminCall): Changed | undefi
       changed = response;
     });
   });
-  stage.eventually("an answer", () => changed !== undefined);
+  stage.eventually("a response", () => changed !== undefined);
   return changed;
 }
 
@@ -81,7 +81,7 @@ it("hands a shard over although its in-sync set changes during the request", () 
   stage.kill(spare);
   stage.eventually("a smaller in-sync set", () => stage.shard(shard.id).inSync.length === 2);
   inFlight.release();
-  stage.eventually("an answer", () => changed !== undefined);
+  stage.eventually("a response", () => changed !== undefined);
   expect(changed).toMatchObject({ ok: true });
   expect(stage.shard(shard.id).primary?.node).toBe(target.id);
 });

@@ -16,7 +16,7 @@ function booted(nodes: number): Stage {
   return stage;
 }
 
-/** Each shard's share is then about ten items; the first has nine. */
+/** Sets max_items=30: a share of about ten items per shard, and nine for the first. */
 function limit(stage: Stage, more: Record<string, string> = {}): void {
   const request = { name: "strict", config: { max_items: "30", ...more }, expectVersion: 0 };
   const isDone = stage.admin(stage.leader(), "the limit", (admin, options, done) => {
@@ -50,16 +50,16 @@ function restartingNode(partMs: number, more: Record<string, string> = {}) {
   return { stage, left };
 }
 
-it("keeps what fits a new limit", () => {
+it("evicts nothing that fits a new limit", () => {
   const stage = booted(1);
   const left = fill(stage);
   limit(stage);
   expect(left()).toBe(25);
 });
 
-it.each([1, 1000, 20_000])("keeps what fits while a node reads parts in %i ms", (partMs) => {
+it.each([1, 1000, 20_000])("evicts nothing during a restore at %i ms per part", (partMs) => {
   const { stage, left } = restartingNode(partMs);
-  stage.eventually("a whole cluster", () => stage.isWhole(), 600_000);
+  stage.eventually("a healthy cluster", () => stage.isWhole(), 600_000);
   stage.runFor(40_000);
   expect(left()).toBe(25);
 });

@@ -100,7 +100,7 @@ describe("a namespace's admin history", () => {
     );
   });
 
-  it("is illegal when a set replaced another version than it named", () => {
+  it("is illegal when a set replaced a version other than the expected one", () => {
     const lines = (expectVersion: number): Entry[] => [
       { action: create(1), at: [0, 1], replies: [10] },
       { action: set(2), at: [2, 3], replies: [11] },
@@ -111,7 +111,7 @@ describe("a namespace's admin history", () => {
     expect(judge(lines(10), end)).toContain("illegal");
   });
 
-  it("is illegal when indexes of the log go against real time, or a change is lost", () => {
+  it("is illegal when log indexes contradict real-time order, or a change is lost", () => {
     const lines: Entry[] = [
       { action: create(1), at: [0, 1], replies: [10] },
       { action: set(2), at: [2, 3], replies: [12] },

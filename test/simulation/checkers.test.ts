@@ -90,7 +90,7 @@ describe("the register linearizability checker", () => {
     expect(register([set("a", [0, 1]), set("b", [2, 9]), get("b", [3, 4])])).toBe("linearizable");
   });
 
-  it("rejects a read that goes back behind an earlier read of the same write", () => {
+  it("rejects a read that is older than an earlier read during the same write", () => {
     const lines = [set("a", [0, 1]), set("b", [2, 20]), get("b", [3, 4]), get("a", [5, 6])];
     expect(register(lines)).toBe("illegal");
   });
@@ -263,7 +263,7 @@ describe("the order of versions", () => {
   });
 });
 
-describe("the checks of a whole history", () => {
+describe("the history checks", () => {
   const facts = { coldStarts: () => [], clockSlackMs: 0 };
   const strict = [{ name: "strict", kind: "register", insync: true }] as const;
   const counter = [{ name: "strict", kind: "counter", insync: false }] as const;
@@ -315,7 +315,7 @@ describe("the checks of a whole history", () => {
   });
 });
 
-describe("the check of expiry", () => {
+describe("the expiry check", () => {
   const facts = { coldStarts: () => [], clockSlackMs: 0 };
   const expiring = [{ name: "strict", kind: "mortal", insync: true }] as const;
   const setWithTtl = (value: string, ttlMs: number, at: Entry["at"], version: number): Entry => ({
@@ -344,7 +344,7 @@ describe("the check of expiry", () => {
   });
 });
 
-describe("the ledger of records", () => {
+describe("the record ledger", () => {
   const at = (ordinal: number, counter: number): number => firstSequence(ordinal) + counter;
   const record = (key: string, requestSeq?: number): DataRecord => ({
     kind: "set",

@@ -23,7 +23,7 @@ function populatedCluster(): Stage {
 
 /** The shards whose value is missed once the cluster is healthy. */
 function missed(stage: Stage): number[] {
-  stage.eventually("a whole cluster", () => stage.isWhole());
+  stage.eventually("a healthy cluster", () => stage.isWhole());
   for (const shard of shards) stage.get(stage.keyIn(shard), expiring);
   return shards.filter((shard) => stage.get(stage.keyIn(shard)) === undefined);
 }
@@ -61,7 +61,7 @@ it.each([
 ] as const)("finds a loss in shard $shard of a value from $when the restart", ({ shard, when }) => {
   const stage = populatedCluster();
   restartAll(stage, stage.primary(1), "before its start");
-  stage.eventually("a whole cluster", () => stage.isWhole());
+  stage.eventually("a healthy cluster", () => stage.isWhole());
   if (when === "after") expect(missed(stage)).toEqual([1]);
   forgeLoss(stage, shard, when);
   expect(() => stage.finish()).toThrow(/no order explains/);
@@ -71,13 +71,13 @@ it.each([
 function restartOne(stage: Stage, meanwhile: (node: SimNode) => void): void {
   const node = stage.primary(1);
   node.terminate();
-  stage.until("its end", () => node.running === undefined);
+  stage.until("its exit", () => node.running === undefined);
   meanwhile(node);
   node.boot();
-  stage.eventually("a whole cluster", () => stage.isWhole());
+  stage.eventually("a healthy cluster", () => stage.isWhole());
   stage.runFor(1000);
   stage.handOver(1, node);
-  stage.until("it leads", () => stage.serves(node, 1));
+  stage.until("it is primary", () => stage.serves(node, 1));
 }
 
 it("exempts nothing if the other nodes kept running, even once that node is primary", () => {
@@ -107,7 +107,7 @@ it("keeps those items if the primary changes before that node's report arrives",
   const stage = populatedCluster();
   const node = stage.primary(1);
   node.terminate();
-  stage.until("its end", () => node.running === undefined);
+  stage.until("its exit", () => node.running === undefined);
   stage.runFor(70_000);
   const reports = stage.drop({
     from: node,
@@ -121,10 +121,10 @@ it("keeps those items if the primary changes before that node's report arrives",
   stage.until("the next epoch", () => stage.serves(successor, 1));
   stage.runFor(100);
   reports.stop();
-  stage.eventually("a whole cluster", () => stage.isWhole());
+  stage.eventually("a healthy cluster", () => stage.isWhole());
   stage.runFor(1000);
   stage.handOver(1, node);
-  stage.until("it leads", () => stage.serves(node, 1));
+  stage.until("it is primary", () => stage.serves(node, 1));
   expect(missed(stage)).toEqual([]);
 });
 

@@ -35,7 +35,7 @@ function drain(pinnedMib: number, evictableMib: number): Changed | undefined {
       changed = response;
     });
   });
-  stage.until("an answer", () => changed !== undefined);
+  stage.until("a response", () => changed !== undefined);
   return changed;
 }
 

@@ -29,7 +29,7 @@ function singleNode() {
 async function stopAndCopyData({ stage, node }: ReturnType<typeof singleNode>): Promise<string> {
   const { disk } = node;
   node.close();
-  stage.until("its end", () => !node.running);
+  stage.until("its exit", () => !node.running);
   const data = mkdtempSync(join(folder, "data-"));
   const storeId = await formatStore(data);
   const log = await openLogStore(data);

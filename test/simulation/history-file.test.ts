@@ -187,7 +187,7 @@ describe("reading an external history", () => {
     ['{"process":3,"type":"invoke","f":"cas","key":1,"value":3,"time":2}', /\[from, to\], not 3/],
     ['{"process":3,"type":"invoke","f":"read","time":2}', /key must be a text or a number/],
     ['{"process":3,"type":"invoke","f":"write","key":1,"time":2}', /value must be a text/],
-  ])("names the line %s", (line, message) => {
+  ])("reports the invalid line %s", (line, message) => {
     expect(() => readHistory(`${invoke}\n${line}\n`, "file")).toThrow(message);
   });
 });

@@ -44,7 +44,7 @@ it("reports seeds in order and fails the one whose process died", async () => {
   ]);
 });
 
-it("ends a seed that takes too long, and fails it", async () => {
+it("aborts and fails a seed that times out", async () => {
   const reports: FinishedJob[] = [];
   await runJobs([shortPlan(9)], { workers: 1, seedMsMax: 1 }, (report) => reports.push(report));
   expect(reports[0]?.seed).toBe(9);

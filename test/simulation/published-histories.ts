@@ -1,5 +1,5 @@
 // Small histories from papers, courses and reports on real systems, each with its source. Each line
-// is one operation with its client and its start and end times.
+// is one operation with its start and end times.
 import type { Action } from "../../jepsen-like/history.js";
 import type { Timed } from "../../jepsen-like/invariants/linearizability.js";
 import type { KeyEvent } from "../../jepsen-like/invariants/object-models.js";
@@ -49,7 +49,7 @@ const hazelcast = "Jepsen, Hazelcast 3.8.3";
 /** The linearizable histories. */
 const legal: readonly Omit<PublishedHistory, "legal">[] = [
   {
-    name: "two reads during a write, the later one sees less",
+    name: "two reads during a write, the later one sees the old value",
     source: course,
     object: "register",
     events: [set("100", [0, 100]), get("100", [25, 75]), get(undefined, [30, 60])],
@@ -66,13 +66,13 @@ const legal: readonly Omit<PublishedHistory, "legal">[] = [
     ],
   },
   {
-    name: "overlapping writes whose order only the reads tell",
+    name: "overlapping writes whose order only the reads reveal",
     source: herlihy,
     object: "register",
     events: [set("a", [0, 10]), set("b", [1, 9]), get("b", [11, 12]), get("b", [13, 14])],
   },
   {
-    name: "a write seen while it lasts, and from then on",
+    name: "a write that becomes visible before it completes",
     source: lamport,
     object: "register",
     events: [set("a", [0, 1]), set("b", [2, 30]), get("a", [3, 4]), get("b", [5, 6])],
@@ -103,7 +103,7 @@ const legal: readonly Omit<PublishedHistory, "legal">[] = [
     ],
   },
   {
-    name: "a chain of cas, all at once and asked for backwards",
+    name: "a chain of concurrent cas, invoked in reverse order",
     source: knossos,
     object: "register",
     events: [
@@ -153,7 +153,7 @@ const legal: readonly Omit<PublishedHistory, "legal">[] = [
     ],
   },
   {
-    name: "increments at once, told in one of their orders",
+    name: "concurrent increments whose results fit one order",
     source: hazelcast,
     object: "counter",
     events: [increment(1, "3", [0, 10]), increment(2, "2", [0, 10]), get("3", [11, 12])],
@@ -163,7 +163,7 @@ const legal: readonly Omit<PublishedHistory, "legal">[] = [
 /** The non-linearizable histories. */
 const illegal: readonly Omit<PublishedHistory, "legal">[] = [
   {
-    name: "a read that ends before another begins sees more",
+    name: "a read of an older value than a completed read returned",
     source: course,
     object: "register",
     events: [set("200", [0, 100]), get("200", [10, 30]), get(undefined, [40, 90])],
@@ -182,14 +182,14 @@ const illegal: readonly Omit<PublishedHistory, "legal">[] = [
     culprit: 3,
   },
   {
-    name: "new value, then old value, while one write lasts",
+    name: "new value, then old value, during one write",
     source: lamport,
     object: "register",
     events: [set("a", [0, 1]), set("b", [2, 30]), get("b", [3, 4]), get("a", [5, 6])],
     culprit: 3,
   },
   {
-    name: "sequentially consistent: a reader that lives in the past",
+    name: "sequentially consistent: a reader that lags behind",
     source: attiya,
     object: "register",
     events: [set("a", [0, 1]), set("b", [2, 3]), get("a", [4, 5]), get("b", [6, 7])],
@@ -215,13 +215,13 @@ const illegal: readonly Omit<PublishedHistory, "legal">[] = [
     culprit: 3,
   },
   {
-    name: "two cas from one value, both told that they did it",
+    name: "two successful cas from the same value",
     source: "Jepsen, MongoDB 2.6.7 and 3.4.0-rc3: lost updates",
     object: "register",
     events: [set("0", [0, 1]), cas("0", "1", [2, 10]), cas("0", "2", [3, 11]), get("2", [12, 13])],
   },
   {
-    name: "an acknowledged write that a failover forgot",
+    name: "an acknowledged write lost in a failover",
     source: "Jepsen, Redis with Sentinel, 2013",
     object: "register",
     events: [set("a", [0, 1]), set("b", [2, 3]), get("b", [4, 5]), get("a", [60, 61])],
@@ -248,21 +248,21 @@ const illegal: readonly Omit<PublishedHistory, "legal">[] = [
     culprit: 4,
   },
   {
-    name: "a write that was seen before it was asked for",
+    name: "a write that was read before it was invoked",
     source: knossos,
     object: "register",
     events: [get("early", [0, 1]), lost({ f: "set", value: "early" }, 2)],
     culprit: 0,
   },
   {
-    name: "a cas that failed although its value was there all the time",
+    name: "a cas that failed although the value always matched",
     source: knossos,
     object: "register",
     events: [set("a", [0, 1]), cas("a", "b", [2, 3], false), get("a", [4, 5])],
     culprit: 1,
   },
   {
-    name: "a lock that two hold: both were told that they were the first",
+    name: "a lock granted to two clients",
     source: hazelcast,
     object: "register",
     events: [add("me", [0, 5]), add("you", [1, 6]), get("you", [7, 8])],
@@ -275,13 +275,13 @@ const illegal: readonly Omit<PublishedHistory, "legal">[] = [
     culprit: 3,
   },
   {
-    name: "one number given out twice",
+    name: "two increments with the same result",
     source: hazelcast,
     object: "counter",
     events: [increment(1, "1", [0, 5]), increment(1, "1", [1, 6])],
   },
   {
-    name: "an increment that a failover forgot",
+    name: "an increment lost in a failover",
     source: hazelcast,
     object: "counter",
     events: [increment(1, "1", [0, 1]), increment(1, "2", [2, 3]), get("1", [4, 5])],

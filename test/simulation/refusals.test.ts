@@ -32,7 +32,7 @@ it.each([
     // A handler reserves part of the caller's timeout for the response.
     send(stage, local, { kind: "data", request, epoch: 0 }, testCase.timeoutMs),
   );
-  stage.until("answers", () => requests.every(({ answer }) => answer !== undefined));
+  stage.until("responses", () => requests.every(({ answer }) => answer !== undefined));
   for (const { answer } of requests) {
     expect(answer).toMatchObject({
       kind: "error",

@@ -148,7 +148,7 @@ describe("the timeline", () => {
   });
 });
 
-it("shows every mutant and names the survivors on the page of the mutants", () => {
+it("shows every mutant and names the survivors on the mutation report", () => {
   const mutant = { rule: "§4", seeds: 3, where: "swarm 3", message: "", milliseconds: 5 };
   const page = killPage({
     mutants: [

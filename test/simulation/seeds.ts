@@ -1,5 +1,5 @@
-// Runs seeds of the simulated world for the tests, with fewer and shorter faults than the command
-// line's, and makes a failure readable.
+// Runs simulation seeds for tests, with a shorter fault phase than on the command line, and formats
+// their failures.
 import { expect } from "vitest";
 import type { FaultName } from "../../jepsen-like/scenarios/faults.js";
 import { type PlanOverrides, planOf } from "../../jepsen-like/scenarios/plan.js";
@@ -98,7 +98,7 @@ export function requireClean(
   return reports;
 }
 
-/** Runs seeds until one fails; what failed, or undefined when none of them does. */
+/** Returns the first failure among the seeds, if any. */
 export function firstFailure(
   first: number,
   count: number,

@@ -52,7 +52,7 @@ it("refuses permanently only on leader-confirmed state", () => {
         changed = response;
       });
     });
-    stage.eventually("an answer", () => changed !== undefined);
+    stage.eventually("a response", () => changed !== undefined);
     return changed;
   };
   expect(send()).toMatchObject({ ok: false, error: { code: "UNKNOWN_NAMESPACE" } });

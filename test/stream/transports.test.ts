@@ -80,7 +80,7 @@ it.each<[string, (socket: Socket) => void]>([
   ["answers as HTTP/1", (socket) => socket.write("HTTP/1.1 400 Bad Request\r\n\r\n")],
   ["closes the connection", (socket) => socket.end()],
   ["resets the connection", (socket) => socket.resetAndDestroy()],
-  ["says nothing", () => undefined],
+  ["never responds", () => undefined],
 ])("falls back to gRPC behind a proxy that %s", async (_name, onFrames) => {
   const { address, passed } = await gateway(onFrames);
   expect(await send(address)).toEqual([7]);

@@ -3,7 +3,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import type { CacheClient, ClusterStatus } from "../../src/sdk/index.js";
 
-/** The processes that must be members, or their number if another process started them. */
+/** The expected member processes, or just their number if another process started them. */
 type Members = readonly { readonly id: string; readonly pid: number | undefined }[] | number;
 
 const waitMsMax = 300_000;
@@ -12,7 +12,8 @@ const pollMs = 50;
 const stableMs = 300;
 
 /**
- * Why the cluster is not healthy; undefined = all members are up and all shards are replicated.
+ * Returns why the cluster is unhealthy, or undefined if all members are up and all shards are
+ * replicated.
  * @param states the node states that count as up
  */
 export function problemOf(

@@ -108,7 +108,7 @@ export class ClusterLauncher implements AsyncDisposable {
   }
 }
 
-/** Adds only fields that every release knows. */
+/** Writes a node's configuration. The defaults use only fields that every release supports. */
 function writeConfig(node: PlannedNode, fields: object): void {
   const { id, directory: data, address: listen, httpAddress: http } = node;
   const usual = { id, data, listen, http, memory: "256mb", log: join(data, "node.log") };

@@ -22,15 +22,15 @@ export type BenchClusterOptions = {
   readonly basePort: number;
   /** Default: the product's. */
   readonly leaseMs?: number | undefined;
-  /** Zone of each node in their order. Default: each its own. */
+  /** The zone of each node, in order. Default: one zone per node. */
   readonly zones?: readonly string[] | undefined;
   /** Memory of each node for items. Default: 256mb. */
   readonly memory?: string | undefined;
   /** Default: the product's. */
   readonly shards?: number | undefined;
-  /** Whether it uses TLS and demands credentials. Default: false. */
+  /** Whether it uses TLS and requires credentials. Default: false. */
   readonly secure?: boolean | undefined;
-  /** Default: false, which leaves those ports to the servers that benchmarks compare with. */
+  /** Whether to open Redis Cluster ports. Default: false, which leaves them to other servers. */
   readonly redisClusterPorts?: boolean | undefined;
 };
 
@@ -83,7 +83,7 @@ export class BenchCluster implements AsyncDisposable {
     return this.#launcher.program(id);
   }
 
-  /** The environment of a program that uses a secure cluster. */
+  /** Environment variables with credentials for a secure cluster. */
   async environment(): Promise<Record<string, string>> {
     const { users } = this.client.admin;
     const { token } = await withRetries(
@@ -103,7 +103,7 @@ export class BenchCluster implements AsyncDisposable {
     return untilHealthy(this.client, this.#launcher.programs);
   }
 
-  /** The shards that a node leads by its record. */
+  /** The shards whose recorded primary is this node. */
   async shardsLedBy(id: string): Promise<number[]> {
     const shards = await this.client.admin.shards();
     return shards
@@ -111,28 +111,28 @@ export class BenchCluster implements AsyncDisposable {
       .map(({ record }) => Number(record.id));
   }
 
-  /** Hands shards over until the node leads `count`, or all that it has an in-sync replica of. */
+  /** Hands shards over until the node has `count` primaries, or no in-sync backup is left. */
   async letLead(id: string, count: number): Promise<void> {
     const deadline = performance.now() + wholeMsMax;
     for (;;) {
       const donors = await this.#donorsFor(id, count);
       if (donors.length === 0) return;
       if (performance.now() > deadline) {
-        throw new Error(`${id} did not come to lead shards ${donors.join(", ")}`);
+        throw new Error(`${id} did not take over shards ${donors.join(", ")}`);
       }
       const { admin } = this.client;
       const ended = await Promise.allSettled(
         donors.map((shard) => admin.failover({ shard, to: id })),
       );
       for (const one of ended) {
-        // A copy that left the in-sync set a moment ago comes back.
+        // The replica may have briefly left the in-sync set, so retry.
         if (one.status === "rejected" && !(one.reason instanceof CacheError)) throw one.reason;
       }
       await delay(pollMs);
     }
   }
 
-  /** Shards that the node lacks and could lead at once, from the nodes that lead the most. */
+  /** Shards that the node could take over now, preferring nodes with the most primaries. */
   async #donorsFor(id: string, count: number): Promise<number[]> {
     const shards = (await this.client.admin.shards()).map(({ record }) => record);
     const load = new Map<string, number>();
@@ -153,7 +153,7 @@ export class BenchCluster implements AsyncDisposable {
   }
 }
 
-/** The administrator by certificate. */
+/** TLS options with the administrator's certificate. */
 function adminOf(data: string): SecurityOptions {
   const [ca, cert, key] = ["ca.pem", "client.pem", "client.key"].map((file) => {
     return join(credentialsFolder(data), file);

@@ -14,15 +14,15 @@ export type BenchOptions = {
   readonly json: boolean;
   /** The first of some 200 ports that the benchmark may use on loopback. */
   readonly basePort: number;
-  /** The parts to run; undefined = all. */
+  /** The parts to run, or undefined for all. */
   readonly only: ReadonlySet<string> | undefined;
-  /** bench:sdk only: measure what TLS costs, and nothing else. */
+  /** bench:sdk only: measure only the cost of TLS. */
   readonly tls: boolean;
-  /** bench:sdk only: measure `holdfast --processes` with this many; 1 = the usual benchmark. */
+  /** bench:sdk only: the value for `holdfast --processes`. 1 runs the usual benchmark. */
   readonly processes: number;
-  /** bench:mix only: measure what this many idle connections cost, and nothing else. */
+  /** bench:mix only: measure only the cost of this many idle connections. */
   readonly idle: number;
-  /** bench:reshard only: the megabytes of values that move; 0 = by the length of the run. */
+  /** bench:reshard only: the megabytes of values to move. With 0, the run length decides. */
   readonly megabytes: number;
 };
 
@@ -33,7 +33,7 @@ export type BenchResult = {
   readonly record: Readonly<Record<string, unknown>>;
 };
 
-/** How a benchmark spends its time. */
+/** The time that a benchmark has left. */
 export class TimeBudget {
   readonly #endsAt: number;
 
@@ -47,14 +47,14 @@ export class TimeBudget {
   }
 }
 
-/** Milliseconds that a run may use: a part of its limit is left for the last round and the end. */
+/** Time budgets, which leave part of a run's limit for the last round and cleanup. */
 const fullMs = 13 * 60_000;
 const quickMs = 170_000;
 const defaultBasePort = 9401;
 
 /**
  * Runs a benchmark as a command of this process.
- * @param parts what `--only` may name
+ * @param parts the valid values of `--only`
  */
 export function runBench(
   name: string,
@@ -67,7 +67,7 @@ export function runBench(
 /** Runs `main`, then exits: with `process.exitCode`, 2 after a usage error, or 1 after another. */
 export function runMain(name: string, main: () => Promise<void>): void {
   for (const signal of ["SIGINT", "SIGTERM"] as const) {
-    // The nodes notice that their parent is gone; directories are removed on the way out.
+    // Nodes exit when their parent does, and exit handlers remove the directories.
     process.once(signal, () => process.exit(signal === "SIGINT" ? 130 : 143));
   }
   Promise.resolve()
@@ -103,7 +103,7 @@ export function readFlags<Flags extends object>(defaults: Flags): Flags {
   }
 }
 
-/** Parses `--only`; undefined = all parts. */
+/** Parses `--only`. Returns undefined for all parts. */
 export function chosenParts(only: string, parts: readonly string[]): Set<string> | undefined {
   if (only === "") return undefined;
   const unknown = only.split(",").filter((part) => !parts.includes(part));
@@ -146,7 +146,7 @@ async function run(
 
 const folders = new Set<string>();
 
-/** Removes a directory when the process ends, however it ends. */
+/** Removes a directory when the process exits. */
 export function removeOnExit(folder: string): void {
   if (folders.size === 0) {
     process.once("exit", () => {

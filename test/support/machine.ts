@@ -49,7 +49,7 @@ export function processorUsOfThreads(pid: number): number {
   return threads.reduce((sum, thread) => sum + processorUsOfThread(pid, Number(thread)), 0);
 }
 
-/** The same for one thread; by default the main one. */
+/** The CPU time of one thread, by default the main one, in microseconds. */
 export function processorUsOfThread(pid: number, thread = pid): number {
   const schedule = readFileSync(`/proc/${pid}/task/${thread}/schedstat`, "latin1");
   return Number(schedule.split(" ")[0]) / 1000;

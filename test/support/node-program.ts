@@ -36,7 +36,7 @@ export class NodeProgram {
     return this.planned.address;
   }
 
-  /** undefined = it is not running. */
+  /** Undefined if the process is not running. */
   get pid(): number | undefined {
     return this.#child?.pid;
   }

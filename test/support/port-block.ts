@@ -1,17 +1,17 @@
-// Ports for a cluster that no other cluster of any test run takes meanwhile: a block is reserved by
-// listening on its last port for as long as the cluster lives, also while its nodes are dead.
+// Port ranges for test clusters, exclusive across concurrent runs. A block is reserved by listening
+// on its last port for the cluster's lifetime, even while its nodes are down.
 import { once } from "node:events";
 import { createServer, type Server } from "node:net";
 import { busyAddresses } from "../../src/platform/free-ports.js";
 
-/** Blocks lie below the ports that systems give to outgoing connections. */
+/** Blocks lie below the ephemeral port range. */
 const firstPort = 10_001;
 const blockPorts = 200;
 const blocks = 50;
 
 /** A reserved block of ports. */
 export class PortBlock implements AsyncDisposable {
-  /** The first port; gRPC begins here, HTTP a hundred above; the others are for Redis. */
+  /** The first gRPC port. HTTP ports start at +100, and Redis ports at +50 and +150. */
   readonly base: number;
   readonly #guard: Server;
 
@@ -51,10 +51,10 @@ function listenOn(port: number): Promise<Server | undefined> {
   });
 }
 
-/** The system may offer a port again that a test is about to use. */
+/** Ports already returned. The OS may offer one again before its test has bound it. */
 const givenPorts = new Set<number>();
 
-/** A port that nobody uses now. */
+/** Returns a port that is currently unused. */
 export async function freePort(): Promise<number> {
   const port = await offeredPort();
   if (givenPorts.has(port)) return freePort();

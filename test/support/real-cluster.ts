@@ -61,11 +61,11 @@ export class RealCluster implements AsyncDisposable {
 
   /** A client that knows all nodes; the same one until the cluster is started again. */
   get client(): CacheClient {
-    if (this.#client === undefined) throw new Error("the cluster is not whole yet");
+    if (this.#client === undefined) throw new Error("the cluster has not started yet");
     return this.#client;
   }
 
-  /** Options of cachectl that name this cluster. */
+  /** The cachectl flags that select this cluster. */
   get ctl(): readonly string[] {
     return ["--endpoints", this.endpoints.join(",")];
   }
@@ -75,12 +75,12 @@ export class RealCluster implements AsyncDisposable {
     return `127.0.0.1:${this.#ports.base + Number(node.slice(1)) - 1}`;
   }
 
-  /** "host:port" of a node's HTTP. */
+  /** "host:port" of a node's HTTP listener. */
   httpOf(node: string): string {
     return `127.0.0.1:${this.#ports.base + 100 + Number(node.slice(1)) - 1}`;
   }
 
-  /** The port for clients of Redis: of Redis Cluster, or of one that finds the node for them. */
+  /** A node's Redis Cluster port or Redis proxy port. */
   redisPort(node: string, kind: "cluster" | "proxy"): number {
     return this.#ports.base + (kind === "cluster" ? 150 : 50) + Number(node.slice(1)) - 1;
   }
@@ -90,8 +90,8 @@ export class RealCluster implements AsyncDisposable {
   }
 
   /**
-   * Waits until every node is active, every shard serves, none is under-replicated, and the cluster
-   * has nothing left to move: shards that are on their way would be elsewhere a moment later.
+   * Waits until every node is active, every shard is served and fully replicated, and no move is
+   * pending, so that the placement is stable.
    */
   async untilWhole(): Promise<ClusterStatus> {
     const { endpoints } = this;
@@ -101,7 +101,7 @@ export class RealCluster implements AsyncDisposable {
     return status;
   }
 
-  /** The process of a node as it was when the cluster was last healthy, or since `restart`. */
+  /** A node's pid, as of the last health check or `restart`. */
   pidOf(node: string): number {
     const pid = this.#pids.get(node);
     if (pid === undefined) throw new Error(`no process of ${node} is known`);
@@ -114,7 +114,7 @@ export class RealCluster implements AsyncDisposable {
     if (signal === "SIGKILL") this.#pids.delete(node);
   }
 
-  /** Starts a node that has ended, with the command that the launcher prints, from any folder. */
+  /** Restarts an exited node with the command that the launcher prints, from any directory. */
   restart(node: string, folder = tmpdir(), flags: readonly string[] = []): CapturedProcess {
     return this.#launchNode(node, ["--config", this.configOf(node), ...flags], folder);
   }
@@ -149,7 +149,7 @@ export class RealCluster implements AsyncDisposable {
     return eventually(() => expect(this.#starter.output()).toContain(text));
   }
 
-  /** Ends every process; the data stays. Nodes without a starter are not asked to hand over. */
+  /** Stops every process and keeps the data. Nodes started outside the launcher are killed. */
   async end(): Promise<void> {
     for (const pid of this.#pids.values()) wake(pid);
     for (const { child } of this.#nodes.splice(0)) child.kill("SIGKILL");
@@ -178,16 +178,16 @@ export function clusterOfFile(options: ClusterOptions = {}): () => RealCluster {
     await cluster?.[Symbol.asyncDispose]();
   });
   return () => {
-    if (cluster === undefined) throw new Error("the cluster is there once the tests begin");
+    if (cluster === undefined) throw new Error("the cluster has not started yet");
     return cluster;
   };
 }
 
-/** Lets a stopped process continue, so that it can end. */
+/** Resumes a paused process, so that it can exit. */
 function wake(pid: number): void {
   try {
     process.kill(pid, "SIGCONT");
   } catch {
-    // It has ended.
+    // It has already exited.
   }
 }

@@ -35,7 +35,7 @@ export class RedisCluster implements AsyncDisposable {
     return cluster;
   }
 
-  /** Moves so many slots from one master to another. */
+  /** Moves this many slots from one master to another. */
   async reshard(from: number, to: number, slots: number): Promise<void> {
     const [source, target] = [this.#ids[from], this.#ids[to]];
     const ends = ["--cluster-from", `${source}`, "--cluster-to", `${target}`];

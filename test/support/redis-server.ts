@@ -1,5 +1,5 @@
 // The launcher of Redis and Valkey servers for tests, benchmarks and demos. Servers listen on
-// loopback and persist nothing unless they are told to.
+// loopback and persist nothing by default.
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
@@ -14,7 +14,7 @@ import { freePort } from "./port-block.js";
 const defaultProgram = "redis-server";
 const startMsMax = 300_000;
 
-/** The installed ones of `redis-server` and the colon-separated programs in OLD_REDIS_SERVERS. */
+/** The installed servers among `redis-server` and the colon-separated OLD_REDIS_SERVERS. */
 export function redisPrograms(): { program: string; name: string; major: number }[] {
   const others = (process.env["OLD_REDIS_SERVERS"] ?? "").split(":").filter(Boolean);
   return [defaultProgram, ...others].flatMap((program) => {

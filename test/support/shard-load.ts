@@ -1,11 +1,11 @@
-// Writers of many shards at once: started and stopped together, judged together.
+// Runs one writer per shard, and combines their results.
 
 import { setTimeout as delay } from "node:timers/promises";
 import { text } from "../../src/sdk/index.js";
 import type { BenchCluster } from "./cluster.js";
 import { ShardWriter } from "./shard-writer.js";
 
-/** The result of a load besides its times. */
+/** The operation, error and loss counts of a load. */
 export type LoadVerdict = {
   /** Failed operations by error code. */
   readonly errors: Readonly<Record<string, number>>;
@@ -15,7 +15,7 @@ export type LoadVerdict = {
   readonly reads: number;
 };
 
-/** Milliseconds until every shard must take writes again. */
+/** The time limit for every shard to accept writes again. */
 const servedMsMax = 30_000;
 const pollMs = 5;
 
@@ -27,7 +27,7 @@ export class ShardLoad {
     this.writers = writers;
   }
 
-  /** Begins; resolves once every shard has acknowledged a write. */
+  /** Starts the load, and resolves once every shard has acknowledged a write. */
   static async start(
     cluster: BenchCluster,
     options: {

@@ -1,5 +1,5 @@
-// A steady writer, and a reader, of one shard: what was acknowledged, when and in which epoch, what
-// failed, and whether everything that was acknowledged is still there.
+// Continuously writes and reads one shard. Records each acknowledgement's time and epoch, counts
+// errors, and detects lost writes.
 
 import { setTimeout as delay } from "node:timers/promises";
 import type { Sequence } from "../../src/model/ids.js";
@@ -21,24 +21,23 @@ export type ShardLoadOptions = {
   readonly readPauseMs?: number | undefined;
 };
 
-/** Keys of each shard. */
 const keysPerShard = 8;
 const valueBytes = 64;
 /** The operation timeout, longer than any acceptable failover. */
 const operationMsMax = 20_000;
 
-/** Writes rising numbers to a shard's keys, `insync`, one write after the other. */
+/** Writes increasing numbers to a shard's keys, sequentially and with `insync`. */
 export class ShardWriter {
   readonly shard: number;
   /** In order of time. */
   readonly acks: Ack[] = [];
-  /** Errors that the client let through, by code. */
+  /** Errors that the client returned, by code. */
   readonly errors = new Map<string, number>();
   /** Reads that missed a write acknowledged before they began. */
   stale = 0;
   reads = 0;
   writes = 0;
-  /** Since when nothing is acknowledged though a write is in flight, or failed. */
+  /** The start of the oldest unacknowledged attempt, including failed ones. */
   #waitingSince: number | undefined;
   readonly #options: ShardLoadOptions;
   readonly #keys: readonly string[];
@@ -78,8 +77,8 @@ export class ShardWriter {
   }
 
   /**
-   * The longest time that a write waited for its acknowledgement, of those in flight within the
-   * window. A pause of the shard may have begun up to `writePauseMs` earlier, when nobody wrote.
+   * The longest wait for an acknowledgement among writes in flight during the window. The shard's
+   * outage may have begun up to `writePauseMs` earlier, between two writes.
    */
   longestPause(window: { readonly from: number; readonly to: number }): number {
     let longest = 0;

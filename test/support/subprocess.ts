@@ -76,7 +76,7 @@ type SubprocessOptions = {
   readonly args?: readonly string[];
   readonly env?: Readonly<Record<string, string>>;
   readonly execArgv?: readonly string[];
-  /** What the child may call. */
+  /** The functions that the child may call. */
   readonly handlers?: Handlers;
 };
 

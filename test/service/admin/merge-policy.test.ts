@@ -16,7 +16,7 @@ type Situation = {
   readonly above?: number;
 };
 
-/** The hours of four days at which three shards on nodes of 1 GB are chosen for a merge. */
+/** Runs the policy hourly for four days on three shards. Returns the hours with a merge. */
 function mergesIn(situation: Situation): number[] {
   const { load, marks = { isSplitOff: true }, isAutomatic = true, above } = situation;
   const policy = new MergePolicy({ above });

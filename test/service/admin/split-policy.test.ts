@@ -11,7 +11,7 @@ const mb = 1024 ** 2;
 const slots = 16_384;
 
 type Situation = {
-  /** The load of the slots from `lo` to `hi` at a check. */
+  /** The load of the slots from `lo` to `hi` in a sample. */
   readonly load: (lo: number, hi: number, sample: number) => Partial<Load>;
   readonly nodes?: number;
   readonly isOverloaded?: boolean;

@@ -5,7 +5,7 @@ import type { Random } from "../../../src/base/random.js";
 /** Returns the number of the next requested key. */
 export type Draw = () => number;
 
-/** The keys of sources that take no number of their own. */
+/** The key count of generators without a size parameter. */
 export const popularKeys = 10_000;
 
 /** Ranks 0 to `keys` − 1 with probability ∝ 1 / (rank + 1)^skew. */
@@ -44,7 +44,7 @@ export function fresh(first: number): Draw {
   return () => next++;
 }
 
-/** Keys by how long ago they were used: depth ∝ a power law up to `keys`, else a new key. */
+/** Picks keys by recency, with a Zipf stack depth up to `keys`. `newShare` of them are new. */
 export function byRecency(random: Random, keys: number, skew: number, newShare: number): Draw {
   const stack: number[] = [];
   const depth = zipf(random, keys, skew);
@@ -64,7 +64,7 @@ export function drifting(random: Random, skew: number, every: number, by: number
   const rank = zipf(random, popularKeys, skew);
   let count = 0;
   return () => {
-    // The keys of ranks drift through the popularities one by one: rank r goes to another key.
+    // The multiplier scatters the ranks, so each shift changes every key's popularity.
     const offset = Math.floor(count++ / every) * by;
     return offset + ((rank() * 7919) % popularKeys);
   };
@@ -109,7 +109,7 @@ export function inTurn(length: number, ...draws: Draw[]): Draw {
   return () => (draws[Math.floor(count++ / length) % draws.length] as Draw)();
 }
 
-/** Each key again one to `times` requests later, occasionally: requests come in bursts. */
+/** Repeats the previous key with probability `again`, so that requests come in bursts. */
 export function bursts(random: Random, draw: Draw, again: number): Draw {
   let last = 0;
   return () => {
@@ -140,7 +140,7 @@ export function sessions(random: Random, atOnce: number): Draw {
   };
 }
 
-/** Tokens of logins, each written once and read one to five times more, then never again. */
+/** Login tokens, each written once, read one to five times and then abandoned. */
 export function tokens(random: Random, distance: number): Draw {
   const due = new Map<number, number[]>();
   const ready: number[] = [];
@@ -160,7 +160,7 @@ export function tokens(random: Random, distance: number): Draw {
   };
 }
 
-/** Keys up and down repeatedly, as a scan in both directions. */
+/** Scans the keys alternately in ascending and descending order. */
 export function backAndForth(keys: number): Draw {
   let at = -1;
   return () => {

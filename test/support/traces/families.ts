@@ -64,8 +64,8 @@ const families: Readonly<Record<string, Family>> = {
 export const familyNames: readonly string[] = Object.keys(families);
 
 /**
- * The trace of a family; undefined when there is none of that name. `scale` families with keys of
- * their own take turns, so that keys, distances and requests are this many times as many.
+ * A family's trace, or undefined for an unknown name. Interleaves `scale` instances with disjoint
+ * keys, which multiplies the keys, reuse distances and requests.
  */
 export function familyTrace(name: string, scale = 1): Trace | undefined {
   const family = families[name];

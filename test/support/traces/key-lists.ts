@@ -1,8 +1,9 @@
-// Lists of key numbers in typed arrays, for the reference policies: a key is in one or none.
+// Linked lists of key numbers in typed arrays, for the reference policies. A key is in at most one
+// list.
 
 const nowhere = -1;
 
-/** Some lists of keys, coldest to hottest. */
+/** A set of key lists, each ordered from coldest to hottest. */
 export class KeyLists {
   readonly #next: Int32Array;
   readonly #before: Int32Array;
@@ -21,7 +22,7 @@ export class KeyLists {
     this.#size = new Array<number>(lists).fill(0);
   }
 
-  /** The list of a key, −1 = none. */
+  /** The list that contains a key, or −1. */
   of(key: number): number {
     return this.#where[key] as number;
   }

@@ -1,6 +1,5 @@
-// Traces drawn at random by seed: one source of requests, some at once, or some in turn, with
-// random sizes. They show how a policy does on traces that nobody had in mind. Equal seeds give
-// equal traces.
+// Seeded random traces from one request generator, or several mixed or alternating ones, with
+// random sizes. They test a policy on workloads that it was not tuned for.
 
 import { Random } from "../../../src/base/random.js";
 import {

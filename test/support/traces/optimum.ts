@@ -27,7 +27,7 @@ export function optimalHits(trace: Trace, capacity: number): number {
   return hits;
 }
 
-/** Where each request's key is requested next; beyond the end, where it was last requested. */
+/** The index of each request's next use. For a last use, the trace length plus its own index. */
 function nextUses({ requests, distinct }: Trace): Int32Array {
   const length = requests.length;
   const next = new Int32Array(length);

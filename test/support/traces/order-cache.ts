@@ -72,7 +72,7 @@ export class OrderCache {
     return this.#order.tableBytes;
   }
 
-  /** Get, and on a miss set; whether it was a hit. */
+  /** Reads a key, inserting it on a miss. Returns whether it was a hit. */
   request(key: number): boolean {
     const item = key + 1;
     if (this.#resident[item] === 1) {

@@ -6,7 +6,7 @@ import { KeyLists } from "./key-lists.js";
 
 /** A cache of key numbers. */
 export type Simulated = {
-  /** Get, and on a miss set; whether it was a hit. */
+  /** Reads a key, inserting it on a miss. Returns whether it was a hit. */
   request(key: number): boolean;
 };
 

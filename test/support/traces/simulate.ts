@@ -25,10 +25,10 @@ export type Outcome = {
   readonly tableBytes: number;
 };
 
-/** Sizes of a trace's items; undefined = all the same. */
+/** The sizes of a trace's items, or undefined if all are equal. */
 export type Sizes = Uint32Array | undefined;
 
-/** Sizes from 64 B to 16 KiB, as many of each power of two. */
+/** Log-uniform sizes from 64 B to 16 KiB. */
 export function mixedSizes(trace: Trace): Uint32Array {
   return Uint32Array.from({ length: trace.distinct }, (_, key) =>
     Math.round(64 * 2 ** ((8 * mix32(key ^ 0x51ed270b)) / 0x1_0000_0000)),
@@ -70,7 +70,7 @@ function cacheOf(trace: Trace, policy: PolicyName, capacity: number, sizes: Size
   return new OrderCache(new LiveOrder(items, policy), items, keys, capacity);
 }
 
-/** A trace as the shards of a cluster see it, each with its own keys, and each with their sizes. */
+/** Splits a trace and its item sizes by shard. */
 export function sharded(trace: Trace, shards: number, sizes: Sizes): [Trace, Sizes][] {
   if (shards === 1) return [[trace, sizes]];
   const shardOf = (key: number) => Math.floor(((trace.slots[key] as number) * shards) / slotCount);

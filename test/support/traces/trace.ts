@@ -1,4 +1,4 @@
-// A trace in memory: its requests as numbers of keys, counted in the order of their first requests.
+// A trace in memory. Keys are numbered in the order of their first request.
 
 import { basename } from "node:path";
 import { TraceReader } from "../../../cli/load/trace-reader.js";
