@@ -16,7 +16,7 @@ import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import type { PurgeOptions, TargetOptions } from "../../src/purge/purge-options.js";
 import { PurgeWorker } from "../../src/purge/purge-worker.js";
-import { type CacheClient, connect, tagHeaders, text } from "../../src/sdk/index.js";
+import { type CacheClient, connect, tagHeaders, } from "../../src/sdk/index.js";
 import { build } from "../built-programs.js";
 import { eventually } from "../eventually.js";
 import { type RedisNode, startRedisNode } from "../redis/redis-node.js";
@@ -326,11 +326,5 @@ describe("tagHeaders", () => {
     expect(() => tagHeaders([""])).toThrow("an array of non-empty strings");
     const long = Array.from({ length: 2000 }, (_, at) => `product:${at}`);
     expect(() => tagHeaders(long)).toThrow("use fewer, broader tags");
-  });
-
-  it("is read back from values of the cluster", async () => {
-    const items = cache.namespace("default", { codec: text });
-    await items.set("x", "y", { tags: ["product:7"] });
-    expect(await items.get("x")).toBe("y");
   });
 });

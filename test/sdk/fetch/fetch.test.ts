@@ -69,15 +69,15 @@ it("coalesces loads, caches negative results and invalidates by tag", async () =
 });
 
 it("serves the stale value while reloading in the background", async () => {
-  const proxyReturning: Promise<unknown>[] = [];
-  const waitUntil = (work: Promise<unknown>) => void proxyReturning.push(work);
+  const background: Promise<unknown>[] = [];
+  const waitUntil = (work: Promise<unknown>) => void background.push(work);
   const items = localClient({ waitUntil }).namespace("default", { codec: text });
   const options = { ttl: 50, grace: "10m", ttlJitterPct: 0 };
   expect(await items.getOrLoad("old", () => "1", options)).toBe("1");
-  await Promise.all(proxyReturning);
+  await Promise.all(background);
   await new Promise((resolve) => setTimeout(resolve, 80));
   expect(await items.getOrLoad("old", () => "2", { ...options, ttl: "10m" })).toBe("1");
-  await Promise.all(proxyReturning);
+  await Promise.all(background);
   await eventually(async () => expect(await items.get("old")).toBe("2"));
 });
 
