@@ -53,10 +53,10 @@ export class Context implements AsyncDisposable {
   readonly colours: Colours;
   #client: CacheClient | undefined;
   /** The active progress indicators, innermost last. */
-  readonly #waits = new Set<ProgressBar>();
+  readonly #progressBars = new Set<ProgressBar>();
   /** Interrupts the running command, so that it exits cleanly. */
   #stop: (() => void) | undefined;
-  #endedBy: TerminationSignal | undefined;
+  #signal: TerminationSignal | undefined;
   /** The freshness of the last response about the cluster. */
   #asOf: AsOf | undefined;
 
@@ -144,10 +144,10 @@ export class Context implements AsyncDisposable {
       if (warning !== undefined) this.note(`cachectl: ${warning}`);
       this.terminal.out(structuredText(value, this.options.output, this.terminal.outIsTerminal));
     } else {
-      const shown = [...(warning === undefined ? [] : [this.colours.red(warning)]), text()].join(
+      const output = [...(warning === undefined ? [] : [this.colours.red(warning)]), text()].join(
         "\n\n",
       );
-      this.terminal.out(shown === "" ? "" : `${shown}\n`);
+      this.terminal.out(output === "" ? "" : `${output}\n`);
     }
     return exitCodes.ok;
   }
@@ -186,9 +186,9 @@ export class Context implements AsyncDisposable {
 
   /** Shows the progress of a long command on stderr. */
   progress(options: ProgressOptions): ProgressBar {
-    const onEnd = (): void => void this.#waits.delete(progress);
+    const onEnd = (): void => void this.#progressBars.delete(progress);
     const progress = new ProgressBar(this.terminal, { ...options, onEnd });
-    this.#waits.add(progress);
+    this.#progressBars.add(progress);
     return progress;
   }
 
@@ -207,7 +207,7 @@ export class Context implements AsyncDisposable {
 
   /** Whether a signal has interrupted the command. */
   get isInterrupted(): boolean {
-    return this.#endedBy !== undefined;
+    return this.#signal !== undefined;
   }
 
   /** Waits for a change. If the user interrupts it, the outcome is unknown. */
@@ -233,17 +233,17 @@ export class Context implements AsyncDisposable {
     let release = (): void => {};
     const interruption = new Promise<never>((_, reject) => {
       release = this.terminal.onInterrupt((signal) => {
-        this.#endedBy = signal;
-        const exitMessage = [...this.#waits].at(-1)?.exitMessage ?? "interrupted";
+        this.#signal = signal;
+        const exitMessage = [...this.#progressBars].at(-1)?.exitMessage ?? "interrupted";
         if (this.#stop === undefined) {
-          for (const wait of this.#waits) wait[Symbol.dispose]();
+          for (const wait of this.#progressBars) wait[Symbol.dispose]();
           reject(new InterruptedError(signal, exitMessage));
         } else this.#stop();
       });
     });
     try {
       const code = await Promise.race([verb, interruption]);
-      return this.#endedBy === undefined ? code : exitCodeOfSignal(this.#endedBy);
+      return this.#signal === undefined ? code : exitCodeOfSignal(this.#signal);
     } finally {
       release();
     }

@@ -12,7 +12,7 @@ import {
 } from "node:fs";
 import { homedir } from "node:os";
 import { dirname, join } from "node:path";
-import { savedText } from "../src/base/saved-text.js";
+import { decodeTextFile } from "../src/base/saved-text.js";
 import { UsageError } from "./exit-code.js";
 
 export type Profile = {
@@ -38,7 +38,7 @@ export function readProfiles(env: Env): Readonly<Record<string, Profile>> {
   const path = profilesPath(env);
   if (!existsSync(path)) return {};
   try {
-    const content: unknown = JSON.parse(savedText(readFileSync(path)));
+    const content: unknown = JSON.parse(decodeTextFile(readFileSync(path)));
     if (typeof content === "object" && content !== null && !Array.isArray(content)) {
       return content as Record<string, Profile>;
     }
@@ -60,9 +60,12 @@ export function profileOf(env: Env, name: string): Profile {
 export function writeProfiles(env: Env, profiles: Readonly<Record<string, Profile>>): void {
   const path = profilesPath(env);
   mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
-  const part = `${path}.new`;
-  rmSync(part, { force: true });
-  writeFileSync(part, `${JSON.stringify(profiles, undefined, 2)}\n`, { mode: 0o600, flag: "wx" });
-  chmodSync(part, 0o600);
-  renameSync(part, path);
+  const tempFile = `${path}.new`;
+  rmSync(tempFile, { force: true });
+  writeFileSync(tempFile, `${JSON.stringify(profiles, undefined, 2)}\n`, {
+    mode: 0o600,
+    flag: "wx",
+  });
+  chmodSync(tempFile, 0o600);
+  renameSync(tempFile, path);
 }

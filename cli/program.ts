@@ -222,10 +222,10 @@ const equivalents: Readonly<Record<string, string>> = {
 function hintFor(error: unknown, args: readonly string[], verbNames: readonly string[]): unknown {
   const isVerb = error instanceof CommanderError && error.code === "commander.unknownCommand";
   const verb = isVerb ? (/'(.+?)'/.exec(error.message)?.[1] ?? "") : "";
-  const other = Object.hasOwn(equivalents, verb) ? equivalents[verb] : undefined;
+  const equivalent = Object.hasOwn(equivalents, verb) ? equivalents[verb] : undefined;
   const before = args.slice(0, args.indexOf(verb));
-  if (other === undefined || before.some((arg) => verbNames.includes(arg))) return error;
-  const argv = other.startsWith("`") ? other : `\`cachectl ${other}\``;
+  if (equivalent === undefined || before.some((arg) => verbNames.includes(arg))) return error;
+  const argv = equivalent.startsWith("`") ? equivalent : `\`cachectl ${equivalent}\``;
   return new UsageError(`unknown command \`cachectl ${verb}\`; try ${argv}`);
 }
 

@@ -1,14 +1,14 @@
 // Reads a text file or stdin, accepting the encodings that common editors produce.
 
 import { readFile } from "node:fs/promises";
-import { savedText } from "../src/base/saved-text.js";
+import { decodeTextFile } from "../src/base/saved-text.js";
 import { UsageError } from "./exit-code.js";
 import type { Terminal } from "./terminal.js";
 
 /** @param path `-` means stdin. @throws {UsageError} naming the file when it cannot be read */
 export async function fileText(terminal: Terminal, path: string): Promise<string> {
   try {
-    return savedText(path === "-" ? await terminal.input() : await readFile(path));
+    return decodeTextFile(path === "-" ? await terminal.input() : await readFile(path));
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
     throw new UsageError(`cannot read ${path}: ${code ?? message}`);

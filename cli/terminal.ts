@@ -108,16 +108,16 @@ export function malformedArgument(
   args: readonly string[],
   commandLine: Buffer | undefined,
 ): string | undefined {
-  const given = commandLine?.toString("latin1").split("\0").slice(0, -1).slice(-args.length);
+  const rawArgs = commandLine?.toString("latin1").split("\0").slice(0, -1).slice(-args.length);
   return args.find((arg, at) => {
     if (!arg.includes("\ufffd")) return false;
-    return given === undefined || Buffer.from(arg).toString("latin1") !== given[at];
+    return rawArgs === undefined || Buffer.from(arg).toString("latin1") !== rawArgs[at];
   });
 }
 
 function isFileOrDevice(descriptor: number): boolean {
-  const about = fstatSync(descriptor);
-  return about.isFile() || about.isCharacterDevice();
+  const stats = fstatSync(descriptor);
+  return stats.isFile() || stats.isCharacterDevice();
 }
 
 /**

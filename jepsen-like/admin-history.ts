@@ -21,7 +21,7 @@ export type AdminAction =
   | { readonly f: "hand-over"; readonly shard: number };
 
 /** A namespace as returned by a read. */
-export type SeenNamespace = {
+export type ObservedNamespace = {
   readonly version: number;
   readonly generation: number;
   readonly mark: number;
@@ -41,12 +41,12 @@ export type AdminOperation = {
   /** The response of each attempt that succeeded, even after another had succeeded. */
   readonly replies: { readonly index: number; readonly value: number }[];
   /** The result of a read; undefined if the namespace does not exist. */
-  seen: SeenNamespace | undefined;
+  seen: ObservedNamespace | undefined;
   attempts: number;
 };
 
 /** A version of a namespace that was seen in the control state. */
-export type NamespaceVersion = SeenNamespace & { readonly name: string };
+export type NamespaceVersion = ObservedNamespace & { readonly name: string };
 
 /** All operations of all operators of a run, and the versions of their namespaces. */
 export class AdminHistory {
@@ -81,7 +81,7 @@ export class AdminHistory {
     return operation;
   }
 
-  saw(version: NamespaceVersion): void {
+  recordVersion(version: NamespaceVersion): void {
     this.#versions.push(version);
   }
 }

@@ -75,15 +75,15 @@ class Processes {
   /** The process of an operation, and the ranks of its two lines among lines of equal times. */
   span(operation: Operation): { process: number; begin: number; end: number; endsAt: number } {
     const { id, client, invokedAt, ending } = operation;
-    const seat = this.#ofClient.get(client) ?? { process: client, freeAt: 0, rank: 0 };
-    if (seat.freeAt > invokedAt) seat.process = this.#unused++;
+    const state = this.#ofClient.get(client) ?? { process: client, freeAt: 0, rank: 0 };
+    if (state.freeAt > invokedAt) state.process = this.#unused++;
     // At equal times invocations come first, since the operations overlap, except for one process's
     // own.
-    const begin = seat.freeAt === invokedAt ? seat.rank + 1 : 0;
+    const begin = state.freeAt === invokedAt ? state.rank + 1 : 0;
     const endsAt =
       ending === "info" ? (this.#nextBegin.get(id) ?? this.#lastAt) : operation.endedAt;
     const end = endsAt === invokedAt ? begin + 1 : 1;
-    const { process } = seat;
+    const { process } = state;
     const after = ending === "info" ? this.#unused++ : process;
     this.#ofClient.set(client, { process: after, freeAt: endsAt, rank: end });
     return { process, begin, end, endsAt };
@@ -97,7 +97,7 @@ function beginLine(process: number, operation: Operation): Line {
     type: "invoke",
     f: action.f,
     key: keyOf(operation),
-    value: askedValue(action),
+    value: requestValue(action),
     time: invokedAt,
     id,
     client,
@@ -119,7 +119,7 @@ function endLine(at: { process: number; time: number }, operation: Operation): L
     type,
     f: action.f,
     key: keyOf(operation),
-    value: ending === "ok" ? reportedValue(action, value) : askedValue(action),
+    value: ending === "ok" ? reportedValue(action, value) : requestValue(action),
     time: at.time,
     id,
     client,
@@ -132,7 +132,7 @@ function endLine(at: { process: number; time: number }, operation: Operation): L
 
 function impliedLines(process: number, implied: ImpliedOperation): RankedLine[] {
   const { action, since: time, namespace, key } = implied;
-  const common = { f: action.f, key, value: askedValue(action), time, namespace, implied: true };
+  const common = { f: action.f, key, value: requestValue(action), time, namespace, implied: true };
   return [
     { line: { process, type: "invoke", ...common }, rank: 0 },
     { line: { process, type: "info", ...common }, rank: 1 },
@@ -143,7 +143,7 @@ function keyOf({ action, key }: Operation): string | null {
   return action.f === "invalidate" || action.f === "flush" ? null : key;
 }
 
-function askedValue(action: Action): unknown {
+function requestValue(action: Action): unknown {
   switch (action.f) {
     case "set":
     case "add":
@@ -163,7 +163,7 @@ function askedValue(action: Action): unknown {
 
 function reportedValue(action: Action, value: string | undefined): unknown {
   if (action.f === "get") return value ?? null;
-  return action.f === "increment" && value !== undefined ? Number(value) : askedValue(action);
+  return action.f === "increment" && value !== undefined ? Number(value) : requestValue(action);
 }
 
 /**
@@ -180,8 +180,8 @@ export function readHistory(text: string, name: string): History {
     try {
       reader.take(parseLine(line));
     } catch (error) {
-      const why = error instanceof Error ? error.message : String(error);
-      throw new HistoryFileError(`${name}:${index + 1}: ${why}`);
+      const reason = error instanceof Error ? error.message : String(error);
+      throw new HistoryFileError(`${name}:${index + 1}: ${reason}`);
     }
   });
   return reader.history;
@@ -231,11 +231,11 @@ class Reader {
       throw new Error(`process ${process} begins another operation while ${busy.action.f} lasts`);
     }
     const action = actionOf(line);
-    const whole = action.f === "invalidate" || action.f === "flush";
+    const isKeyless = action.f === "invalidate" || action.f === "flush";
     const operation = this.history.begin({
       client: numberOr(line["client"], process),
       namespace: textOr(line["namespace"], ""),
-      key: whole ? "" : keyText(line["key"]),
+      key: isKeyless ? "" : keyText(line["key"]),
       action,
       insync: line["insync"] !== false,
       linearizable: line["linearizable"] !== false,
@@ -259,16 +259,16 @@ class Reader {
     if (line["type"] === "info") return;
     operation.endedAt = endedAt;
     // An unmet condition is written as a failure, but shows the value that was there.
-    const isAnswer = line["type"] === "ok" || line["stored"] === false;
-    operation.ending = isAnswer ? "ok" : "fail";
-    if (isAnswer) operation.answer = responseOf(operation.action, line);
+    const hasResult = line["type"] === "ok" || line["stored"] === false;
+    operation.ending = hasResult ? "ok" : "fail";
+    if (hasResult) operation.answer = responseOf(operation.action, line);
   }
 }
 
-const otherNames: Readonly<Record<string, string>> = { read: "get", write: "set" };
+const aliases: Readonly<Record<string, string>> = { read: "get", write: "set" };
 
 function nameOf(f: unknown): string {
-  return otherNames[String(f)] ?? String(f);
+  return aliases[String(f)] ?? String(f);
 }
 
 function actionOf({ f, value, ttlMs, fromVersion }: Record<string, unknown>): Action {
@@ -313,7 +313,7 @@ function actionOf({ f, value, ttlMs, fromVersion }: Record<string, unknown>): Ac
 
 function responseOf({ f }: Action, line: Record<string, unknown>): Result {
   const { value, stored, parts } = line;
-  const shows = (f === "get" || f === "increment") && value !== null && value !== undefined;
+  const hasValue = (f === "get" || f === "increment") && value !== null && value !== undefined;
   const conditional = f === "add" || f === "cas";
   return {
     // Files from other tools have no versions. Every comparison with NaN is false.
@@ -321,7 +321,7 @@ function responseOf({ f }: Action, line: Record<string, unknown>): Result {
     sequence: numberOr(line["sequence"], Number.NaN),
     shard: numberOr(line["shard"], 0),
     epoch: numberOr(line["epoch"], 0),
-    ...(shows ? { value: valueText(value) } : {}),
+    ...(hasValue ? { value: valueText(value) } : {}),
     ...(conditional || typeof stored === "boolean" ? { stored: stored !== false } : {}),
     ...(Array.isArray(parts) ? { parts } : {}),
   };
@@ -339,10 +339,10 @@ function valueText(value: unknown): string {
   throw new Error(`value must be a text (not empty) or a number, not ${JSON.stringify(value)}`);
 }
 
-function numberOr(value: unknown, otherwise: number): number {
-  return typeof value === "number" ? value : otherwise;
+function numberOr(value: unknown, fallback: number): number {
+  return typeof value === "number" ? value : fallback;
 }
 
-function textOr(value: unknown, otherwise: string): string {
-  return typeof value === "string" ? value : otherwise;
+function textOr(value: unknown, fallback: string): string {
+  return typeof value === "string" ? value : fallback;
 }

@@ -120,7 +120,7 @@ export class History {
 export function operationText(operation: Operation): string {
   const { id, client, namespace, key, action, invokedAt, endedAt, ending, answer } = operation;
   const { f, ...details } = action;
-  const asked = Object.values(details).join("→");
+  const args = Object.values(details).join("→");
   const outcome =
     answer === undefined
       ? operation.error
@@ -133,5 +133,5 @@ export function operationText(operation: Operation): string {
         ].join(" ");
   const end = Number.isFinite(endedAt) ? endedAt.toFixed(2) : "?";
   const times = `${invokedAt.toFixed(2)}–${end}`;
-  return `#${id} c${client} ${times} ${namespace}/${key} ${f} ${asked} ${ending} ${outcome}`.trim();
+  return `#${id} c${client} ${times} ${namespace}/${key} ${f} ${args} ${ending} ${outcome}`.trim();
 }

@@ -64,10 +64,10 @@ export class LoadHistory {
   }
 
   /** Changes the rows of keys; call it before the invalidation. */
-  change(keys: readonly string[], whole: boolean, now: number): RowChange {
+  change(keys: readonly string[], allKeys: boolean, now: number): RowChange {
     for (const key of keys) this.#rows.set(key, this.row(key) + 1);
     const change = {
-      key: whole ? undefined : keys[0],
+      key: allKeys ? undefined : keys[0],
       changedAt: now,
       invalidatedAt: Number.POSITIVE_INFINITY,
       rows: new Map(keys.map((key) => [key, this.row(key)])),

@@ -35,8 +35,8 @@ async function main(): Promise<number> {
 
 /** Each command loads its modules only when needed. */
 async function run(options: Options): Promise<number> {
-  const asked = options.scenario ?? defaultScenario[options.world];
-  const scenario = scenarioOf(asked)?.name ?? asked;
+  const requested = options.scenario ?? defaultScenario[options.world];
+  const scenario = scenarioOf(requested)?.name ?? requested;
   const names = scenariosOf(options.world).map(({ name }) => name);
   if (!names.includes(scenario)) {
     throw new UsageError(`--scenario must be one of ${names.join(", ")}, not "${scenario}"`);
@@ -80,7 +80,7 @@ function stopOnInterrupt(): AbortSignal {
 }
 
 /** Prints what is wrong with an option or file. */
-function refuse(error: unknown): number {
+function reportUsageError(error: unknown): number {
   const isUsage = error instanceof UsageError || error instanceof HistoryFileError;
   if (!isUsage) throw error;
   process.stderr.write(`${error.message}\n`);
@@ -89,6 +89,6 @@ function refuse(error: unknown): number {
   return 2;
 }
 
-const code = await main().catch(refuse);
+const code = await main().catch(reportUsageError);
 // Exit explicitly: Node may wait forever for a connection that a proxy has reset.
 process.stdout.write("", () => process.exit(code));

@@ -1,9 +1,9 @@
 // Minimizes a failing test plan: as few faults as the failure needs, then as short as possible, and
 // with as few clients, keys and shards. Every step must fail by the same checker.
 
+import { cpuMs } from "./cpu-time.js";
 import type { Plan, PlannedFault } from "./scenarios/plan.js";
 import { runPlan, type SeedReport } from "./scenarios/run-seed.js";
-import { workedMs } from "./worked-time.js";
 
 export type ShrinkLimits = {
   readonly runsMax: number;
@@ -46,7 +46,7 @@ class Shrinker {
     this.#by = by;
     this.#limits = limits;
     this.#run = limits.run ?? runPlan;
-    this.#deadline = workedMs() + limits.millisecondsMax;
+    this.#deadline = cpuMs() + limits.millisecondsMax;
   }
 
   shrink(): Shrunk {
@@ -63,7 +63,7 @@ class Shrinker {
   }
 
   #isOver(): boolean {
-    return this.#runs >= this.#limits.runsMax || workedMs() >= this.#deadline;
+    return this.#runs >= this.#limits.runsMax || cpuMs() >= this.#deadline;
   }
 
   /** Continues from a smaller plan if it fails in the same way. */

@@ -15,7 +15,7 @@ export const programs = {
 } as const;
 
 /** The timeout for a graceful shutdown. */
-const endMsMax = 300_000;
+const exitMsMax = 300_000;
 
 /** A process and its output. */
 export type CapturedProcess = {
@@ -68,6 +68,6 @@ export function launch(program: string, args: readonly string[], folder = home):
 
 /** The exit code of a process, or the signal that ended it, once all its output has been read. */
 export async function endOf({ child, isOver }: CapturedProcess): Promise<number | string | null> {
-  if (!isOver()) await once(child, "close", { signal: AbortSignal.timeout(endMsMax) });
+  if (!isOver()) await once(child, "close", { signal: AbortSignal.timeout(exitMsMax) });
   return child.exitCode ?? child.signalCode;
 }

@@ -11,7 +11,6 @@ import {
   fileLength,
   fileName,
   functionLength,
-  type HouseFile,
   knownFolder,
   lineLength,
   noForeignWords,
@@ -20,6 +19,7 @@ import {
   noPromise,
   openingComment,
   portsAreTypes,
+  type RepoFile,
 } from "./house/tidy-rules.js";
 
 const skipped = /^(?:node_modules|dist|dist\..*|coverage|\.git|\.holdfast|\.test-results)$/;
@@ -33,7 +33,7 @@ function filesBelow(folder: string): string[] {
   });
 }
 
-const read = (path: string): HouseFile => ({ path, text: readFileSync(join(home, path), "utf8") });
+const read = (path: string): RepoFile => ({ path, text: readFileSync(join(home, path), "utf8") });
 const paths = filesBelow("");
 const written = paths
   .filter((path) => /^(?:src|cli|test|jepsen-like)\/.*\.ts$/.test(path))
@@ -42,7 +42,7 @@ const written = paths
 const tests = written.filter(({ path }) => /^(?:test|jepsen-like)\//.test(path));
 const shipped = written.filter(({ path }) => /^(?:src|cli)\//.test(path));
 
-function findings(rule: (file: HouseFile) => Finding[], files: readonly HouseFile[]): string[] {
+function findings(rule: (file: RepoFile) => Finding[], files: readonly RepoFile[]): string[] {
   return files.flatMap(rule).map(({ at, message }) => `${at} ${message}`);
 }
 

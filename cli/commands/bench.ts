@@ -49,12 +49,12 @@ async function runBench(context: Context, load: SteadyLoad, flags: Flags): Promi
   await context.withProgress(`writing ${flags.keys} keys`, load.fill(plan));
   using progress = context.progress({ what: "bench", total: Math.ceil(flags.seconds * 10) });
   const startedAt = performance.now();
-  const shown = setInterval(() => {
+  const progressTimer = setInterval(() => {
     const elapsed = (performance.now() - startedAt) / 1000;
     const rate = Math.round(load.operations / elapsed);
     progress.update(Math.floor(elapsed * 10), `${rate} operations/s`);
   }, 200);
-  const work = load.run(plan).finally(() => clearInterval(shown));
+  const work = load.run(plan).finally(() => clearInterval(progressTimer));
   await context.stoppable(() => load.stop(), work);
 }
 

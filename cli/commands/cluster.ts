@@ -84,8 +84,8 @@ function addBackup(cluster: Command, register: RegisterVerb): void {
     .description("back up settings and epochs (not items) for `raft recover`");
   register(backup.argument("<file>", "output file"), async (context, call) => {
     const file = argument(call, 0);
-    const content = await context.query("the control plane state", (admin, how) => {
-      return admin.backUpCluster(how);
+    const content = await context.query("the control plane state", (admin, callOptions) => {
+      return admin.backUpCluster(callOptions);
     });
     writeAtomically(file, content);
     const bytes = content.length;
@@ -98,15 +98,15 @@ function addBackup(cluster: Command, register: RegisterVerb): void {
 
 /** Describes what blocks the next cluster version; undefined if there is nothing to report. */
 export function upgradeText(view: VersionView): string | undefined {
-  const { nextVersion, nextVersionWaitsFor: waits } = view;
+  const { nextVersion, nextVersionWaitsFor: blockers } = view;
   if (nextVersion === null) return undefined;
-  return waits.length === 0
+  return blockers.length === 0
     ? `version ${nextVersion} will be enabled within seconds`
-    : `version ${nextVersion} is blocked: ${waits.join(", ")}`;
+    : `version ${nextVersion} is blocked: ${blockers.join(", ")}`;
 }
 
 function settingsOf(context: Context): Promise<ClusterSettingsView> {
-  return context.query("settings", (admin, how) => admin.cluster(how));
+  return context.query("settings", (admin, callOptions) => admin.cluster(callOptions));
 }
 
 function show(context: Context, view: ClusterSettingsView): ExitCode {
@@ -199,10 +199,10 @@ function assignmentsOf(args: readonly string[]): Readonly<Record<string, string>
  * @throws {OutputError} when it cannot be written
  */
 function writeAtomically(file: string, content: Uint8Array): void {
-  const present = statSync(file, { throwIfNoEntry: false });
+  const existing = statSync(file, { throwIfNoEntry: false });
   try {
-    if (present === undefined) replaceAtomically(file, content);
-    else if (present.isFile()) replaceAtomically(realpathSync(file), content);
+    if (existing === undefined) replaceAtomically(file, content);
+    else if (existing.isFile()) replaceAtomically(realpathSync(file), content);
     else writeFileSync(file, content);
   } catch (error) {
     throw new OutputError(error, file);
@@ -210,12 +210,12 @@ function writeAtomically(file: string, content: Uint8Array): void {
 }
 
 function replaceAtomically(file: string, content: Uint8Array): void {
-  const fresh = `${file}.new`;
+  const tempFile = `${file}.new`;
   try {
-    writeFileSync(fresh, content, { flush: true, mode: 0o600 });
-    renameSync(fresh, file);
+    writeFileSync(tempFile, content, { flush: true, mode: 0o600 });
+    renameSync(tempFile, file);
   } catch (error) {
-    rmSync(fresh, { force: true });
+    rmSync(tempFile, { force: true });
     throw error;
   }
 }

@@ -20,7 +20,7 @@ export function addHistory(program: Command, register: RegisterVerb): void {
     const limit = call.options.limit ?? 0;
     if (call.options.follow) return follow(context, limit);
     const rows = await context.query("history", (admin, how) => admin.history(limit, how));
-    const isNamed = rows.some((row) => row.by !== "");
+    const hasUsers = rows.some((row) => row.by !== "");
     return context.emit(rows, () =>
       table(
         [
@@ -30,7 +30,7 @@ export function addHistory(program: Command, register: RegisterVerb): void {
           { head: "SHARDS" },
           { head: "FROM" },
           { head: "TO" },
-          ...(isNamed ? [{ head: "USER" }] : []),
+          ...(hasUsers ? [{ head: "USER" }] : []),
           { head: "REASON" },
         ],
         rows.map((row) => [
@@ -40,7 +40,7 @@ export function addHistory(program: Command, register: RegisterVerb): void {
           rangesText(row.shards) || "–",
           row.from || "–",
           row.to || "–",
-          ...(isNamed ? [row.by || "–"] : []),
+          ...(hasUsers ? [row.by || "–"] : []),
           row.reason || "–",
         ]),
       ),

@@ -34,16 +34,16 @@ async function watch(context: Context, stopped: Promise<"stopped">): Promise<Exi
     const next = new Promise<"next">((resolve) => {
       timer = setTimeout(() => resolve("next"), pollMs);
     });
-    const what = await Promise.race([next, stopped]);
+    const outcome = await Promise.race([next, stopped]);
     clearTimeout(timer);
-    if (what === "stopped") return code;
+    if (outcome === "stopped") return code;
   }
 }
 
 async function show(context: Context): Promise<ExitCode> {
   const report = await context.query("hot keys", (admin, how) => admin.hotKeys(how));
   const { keys, silentNodes } = report;
-  const value = { keys: keys.map((one) => ({ ...one, ...keyFields(one) })), silentNodes };
+  const value = { keys: keys.map((hotKey) => ({ ...hotKey, ...keyFields(hotKey) })), silentNodes };
   return context.emit(value, () => {
     const shown = keys.length === 0 ? "no hot keys" : hotKeysTable(keys);
     if (silentNodes.length === 0) return shown;
@@ -67,18 +67,18 @@ function hotKeysTable(keys: readonly HotKeyView[]): string {
       ...["SHARD", "NODE LOAD", "READS/S", "NEAR/S", "WRITES/S", "BYTES/S", "HOT FOR"].map(right),
       { head: "MITIGATION" },
     ],
-    keys.map((one) => [
-      keyText(one.key),
-      one.namespace,
-      one.node,
-      one.shard,
-      `${Math.round(100 * one.weight)} %`,
-      one.reads,
-      one.nearReads,
-      one.writes,
-      sizeText(one.bytes),
-      durationText(one.sinceMs),
-      one.keptNear ? "near cache" : "spread reads",
+    keys.map((hotKey) => [
+      keyText(hotKey.key),
+      hotKey.namespace,
+      hotKey.node,
+      hotKey.shard,
+      `${Math.round(100 * hotKey.weight)} %`,
+      hotKey.reads,
+      hotKey.nearReads,
+      hotKey.writes,
+      sizeText(hotKey.bytes),
+      durationText(hotKey.sinceMs),
+      hotKey.keptNear ? "near cache" : "spread reads",
     ]),
   );
 }

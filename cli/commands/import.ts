@@ -90,15 +90,15 @@ function numbers(text: string): readonly number[] {
   throw new InvalidArgumentError("Expected comma-separated database numbers, such as 0,2.");
 }
 
-async function run(context: Context, source: string, given: FromOptions): Promise<ExitCode> {
-  const { follow = false, replace: replaces = false, ...rest } = given;
+async function run(context: Context, source: string, flags: FromOptions): Promise<ExitCode> {
+  const { follow = false, replace: replaces = false, ...rest } = flags;
   const isServer = source.includes("://");
   if (follow && !isServer) throw new UsageError("--follow requires a redis:// URL, not a file");
   if (!isServer && redacted(source) !== source && !existsSync(source)) {
     throw new UsageError(`"${source}" is neither a file nor a URL such as redis://host:6379`);
   }
   if (follow && replaces) throw new UsageError("--replace cannot be combined with --follow");
-  if (follow && given.allowIncomplete) {
+  if (follow && flags.allowIncomplete) {
     throw new UsageError("--allow-incomplete cannot be combined with --follow");
   }
   const password = context.terminal.env["REDISCLI_AUTH"] || undefined;
@@ -122,7 +122,7 @@ async function run(context: Context, source: string, given: FromOptions): Promis
   context.emit(reports, () => reportText(reports));
   const targets = reports.map(({ namespace }) => namespace);
   if (isServer) await warnIfNotDurable(context, options, targets);
-  if (!given.allowIncomplete && reports.some(({ missing }) => missing > 0)) {
+  if (!flags.allowIncomplete && reports.some(({ missing }) => missing > 0)) {
     context.note("cachectl: imported keys were evicted; use --allow-incomplete to accept that");
     return exitCodes.failed;
   }
@@ -142,10 +142,10 @@ function reportText(reports: readonly DatabaseReport[]): string {
   if (reports.length === 0) return "there are no keys to import";
   const counts = ["copied", "kept", "expired", "skipped"] as const;
   const heads = counts.map((name) => ({ head: name.toUpperCase(), align: "right" }) as const);
-  const rows = reports.map((one) => [
-    one.database,
-    one.namespace,
-    ...counts.map((name) => one[name]),
+  const rows = reports.map((report) => [
+    report.database,
+    report.namespace,
+    ...counts.map((name) => report[name]),
   ]);
   const notices = reports.flatMap(({ namespace, kept, evicted, missing, skippedKeys }) => [
     ...skippedKeys.map((example) => `${namespace}: skipped ${example}`),
@@ -158,17 +158,17 @@ function reportText(reports: readonly DatabaseReport[]): string {
 
 /** Reports progress on stderr, until the import is finished or the user interrupts the command. */
 async function followUntilEnd(context: Context, importer: Importer): Promise<ExitCode> {
-  let isOver = false;
+  let hasEnded = false;
   const ended = importer.ended.then(() => {
-    isOver = true;
+    hasEnded = true;
   });
   const shown = new Map<string, { readonly text: string; readonly at: number }>();
   const reportProgress = async (): Promise<void> => {
-    while (!isOver) {
+    while (!hasEnded) {
       await Promise.race([ended, delay(500)]);
       const statuses = importer.statuses();
-      for (const namespace of isOver ? [] : importer.namespaces) {
-        const status = statuses.find((one) => one.namespace === namespace);
+      for (const namespace of hasEnded ? [] : importer.namespaces) {
+        const status = statuses.find((report) => report.namespace === namespace);
         const text = status ? linesOf(status).join("\n  ") : `${namespace}: standby`;
         const last = shown.get(namespace) ?? { text: "", at: 0 };
         const isNew = summaryOf(last.text) !== summaryOf(text);
@@ -245,9 +245,9 @@ async function setAllPhases(
   { force = false }: ForceOption,
 ) {
   const namespaces = await namespacesInProgress(context);
-  const who =
+  const outcome =
     turn === "switch" ? "Holdfast is authoritative" : "the source server is authoritative again";
-  for (const [at, namespace] of namespaces.entries()) {
+  for (const [index, namespace] of namespaces.entries()) {
     const backgroundWork =
       "interrupted; `cachectl import status` shows which side is authoritative";
     using progress = context.progress({
@@ -262,15 +262,16 @@ async function setAllPhases(
       isForced: force,
       onStatus,
     }).catch((error: unknown) => {
-      if (at > 0) context.note(`cachectl: in ${namespaces.slice(0, at).join(", ")} ${who}`);
+      if (index > 0)
+        context.note(`cachectl: in ${namespaces.slice(0, index).join(", ")} ${outcome}`);
       throw error;
     });
     // A database may have joined the migration meanwhile.
-    const present = await namespacesInProgress(context);
-    namespaces.push(...present.filter((name) => !namespaces.includes(name)));
+    const current = await namespacesInProgress(context);
+    namespaces.push(...current.filter((name) => !namespaces.includes(name)));
   }
   const phase = turn === "switch" ? "switched" : "following";
-  return context.emit({ namespaces, phase }, () => `${namespaces.join(", ")}: ${who}`);
+  return context.emit({ namespaces, phase }, () => `${namespaces.join(", ")}: ${outcome}`);
 }
 
 async function finishAll(context: Context, { force = false }: ForceOption): Promise<ExitCode> {

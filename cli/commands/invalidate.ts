@@ -119,7 +119,7 @@ function receiptText(context: Context, receipt: Receipt, namespace: string | nul
   const parts = `${shards.length} ${what} (${rangesText(shards)})`;
   const each = `at least ${copies} ${copies === 1 ? "replica" : "replicas"} each`;
   const regions = Object.entries(receipt.regionsMs ?? {});
-  const seen = regions.map(([region, ms]) => `${region} after ${ms} ms`).join(", ");
+  const regionTimes = regions.map(([region, ms]) => `${region} after ${ms} ms`).join(", ");
   const line = `${done} in ${where} on ${parts}, ${each}; receipt ${receipt.id}`;
-  return regions.length < 2 ? line : `${line}\napplied in ${seen}`;
+  return regions.length < 2 ? line : `${line}\napplied in ${regionTimes}`;
 }

@@ -26,8 +26,8 @@ export async function showItem(context: Context, key: string, hit: Hit): Promise
   };
   if (item !== undefined && item.type !== "string") {
     const { type, length, elements } = item;
-    const cut = elements.length < length ? `; showing the first ${elements.length}` : "";
-    context.note(`cachectl: ${type} of length ${length}${cut}`);
+    const truncation = elements.length < length ? `; showing the first ${elements.length}` : "";
+    context.note(`cachectl: ${type} of length ${length}${truncation}`);
     return context.emit({ status: "HIT", key, ...collectionRecord(item), ...metadata }, () =>
       elements.map((parts) => parts.map(escapedText).join("\t")).join("\n"),
     );

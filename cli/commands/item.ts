@@ -137,11 +137,11 @@ function addDelete(program: Command, register: RegisterVerb): void {
   register<KeyFileFlag>(
     remove,
     async (context, call) => {
-      const wanted = await keysOf(context, call.args, call.options);
+      const requested = await keysOf(context, call.args, call.options);
       const items = await context.items();
-      const work = Promise.all(wanted.map((key) => items.delete(key)));
+      const work = Promise.all(requested.map((key) => items.delete(key)));
       const existed = await context.change(writingInto(context), work);
-      const keys = wanted.map((key, index) => ({ key, existed: existed[index] ?? false }));
+      const keys = requested.map((key, index) => ({ key, existed: existed[index] ?? false }));
       const deleted = existed.filter(Boolean).length;
       return context.emit({ deleted, keys }, () => `deleted ${deleted} of ${keys.length}`);
     },
@@ -160,10 +160,10 @@ function addTtl(program: Command, register: RegisterVerb): void {
     ttl,
     async (context, call): Promise<ExitCode> => {
       const key = await keyOf(context, call);
-      const wanted = call.args[1];
-      const choice = wanted === undefined ? undefined : ttlArgument(context, wanted);
+      const requested = call.args[1];
+      const choice = requested === undefined ? undefined : ttlArgument(context, requested);
       const items = await context.items();
-      const looked =
+      const lookup =
         choice === undefined
           ? await context.withProgress(readingFrom(context), items.lookup(key))
           : undefined;
@@ -171,8 +171,8 @@ function addTtl(program: Command, register: RegisterVerb): void {
         choice === undefined
           ? undefined
           : await context.change(writingInto(context), items.touch(key, { ttl: choice }));
-      const exists = looked?.status === "HIT" || touched?.touched === true;
-      const remainingMs = looked?.status === "HIT" ? looked.ttlMs : touched?.ttlMs;
+      const exists = lookup?.status === "HIT" || touched?.touched === true;
+      const remainingMs = lookup?.status === "HIT" ? lookup.ttlMs : touched?.ttlMs;
       if (!exists) context.note(`cachectl: no such key in namespace ${context.namespace}`);
       const status = exists ? (touched === undefined ? "HIT" : "TOUCHED") : "MISS";
       context.emit({ status, key, ttlMs: remainingMs ?? null }, () => {

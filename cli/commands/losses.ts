@@ -24,7 +24,7 @@ function staleText(namespaces: readonly string[]): string {
   return `outage: the downtime exceeded trusted_outage, so items of ${names} became stale.`;
 }
 
-function leftOutText(regions: readonly string[]): string {
+function outOfSyncText(regions: readonly string[]): string {
   const names = regions.join(", ");
   return `Region ${names} is out of sync: new writes may not survive a region failure.`;
 }
@@ -44,7 +44,9 @@ export function addLosses(program: Command, register: RegisterVerb): void {
     const isText = context.options.output === "table";
     const regions = isText ? (await context.client.admin.status()).regions : null;
     const leftOut = regions?.leftOut ?? [];
-    const isOpen = losses.some(({ lostCount, isEmptied }) => lostCount === "unknown" && !isEmptied);
+    const hasUnknown = losses.some(
+      ({ lostCount, isEmptied }) => lostCount === "unknown" && !isEmptied,
+    );
     const outcomes = new Set(losses.flatMap(({ durable }) => durable ?? []));
     return context.emit(losses, () => {
       const rows = table(
@@ -69,12 +71,12 @@ export function addLosses(program: Command, register: RegisterVerb): void {
             : []),
         ]),
       );
-      const notes = isOpen ? [unknownText] : [];
+      const notes = hasUnknown ? [unknownText] : [];
       const stale = new Set(losses.flatMap(({ staleNamespaces }) => staleNamespaces ?? []));
       if (stale.size > 0) notes.push(staleText([...stale]));
       if (outcomes.size > 0) notes.push([...outcomes].map((one) => durableTexts[one]).join("\n"));
       if (losses.some(({ unconfirmed }) => unconfirmed)) notes.push(unconfirmedText);
-      if (leftOut.length > 0) notes.push(yellow(leftOutText(leftOut)));
+      if (leftOut.length > 0) notes.push(yellow(outOfSyncText(leftOut)));
       return [rows, ...notes].join("\n\n");
     });
   });

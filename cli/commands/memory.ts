@@ -56,8 +56,8 @@ async function moveMemory(context: Context, options: MoveOptions): Promise<ExitC
 
 /** The machine-readable report, with keys and patterns as text or base64. */
 function recordOf(report: MemoryReport) {
-  const namespaces = report.namespaces.map(({ contents, ...one }) => {
-    return { ...one, contents: contents === undefined ? null : contentsRecord(contents) };
+  const namespaces = report.namespaces.map(({ contents, ...namespace }) => {
+    return { ...namespace, contents: contents === undefined ? null : contentsRecord(contents) };
   });
   return { ...report, namespaces };
 }

@@ -72,8 +72,8 @@ function addCreate(namespace: Command, register: RegisterVerb): void {
     .option("--dry-run", "show the changes without applying them");
   register<CreateOption>(create, async (context, call) => {
     const name = checkedName(argument(call, 0));
-    const given = call.args.slice(1);
-    const assignments = call.options.queue ? await withQueueSettings(context, given) : given;
+    const args = call.args.slice(1);
+    const assignments = call.options.queue ? await withQueueSettings(context, args) : args;
     const config = checkedConfig(assignments, newNamespaceConfig);
     const { dryRun } = call.options;
     const { admin } = context.client;
@@ -142,7 +142,7 @@ function addDelete(namespace: Command, register: RegisterVerb): void {
     const name = checkedName(argument(call, 0));
     const work = context.client.admin.deleteNamespace(name);
     const change = await context.change(`deleting ${name}`, work);
-    if (call.options.wait) await effective(context, name, change);
+    if (call.options.wait) await awaitEffective(context, name, change);
     return context.emit({ name, deleted: true, index: change.index }, () => `deleted ${name}`);
   });
 }
@@ -169,23 +169,23 @@ async function finish(
   context: Context,
   { name, change, wait, before }: CommittedChange,
 ): Promise<ExitCode> {
-  if (wait) await effective(context, name, change);
+  if (wait) await awaitEffective(context, name, change);
   const namespace = await awaitApplied(context, name, change);
   if (before === undefined) return show(context, namespace);
   return context.emit(namespaceRecord(namespace), () => {
-    recordInactiveReadMode(context, namespace);
+    warnOfInactiveReadMode(context, namespace);
     const fields = fieldChanges(configTexts(before), configTexts(namespace.config));
     const update = { kind: "namespace", name, action: "update", fields } as const;
     return changesText(context.colours, fields.length === 0 ? [] : [update]);
   });
 }
 
-function recordInactiveReadMode(context: Context, { readModeWaits }: NamespaceView): void {
+function warnOfInactiveReadMode(context: Context, { readModeWaits }: NamespaceView): void {
   if (!readModeWaits) return;
   context.note("read_mode was set before the cluster supported it; set it again to apply it");
 }
 
-async function effective(context: Context, name: string, change: ChangeView): Promise<void> {
+async function awaitEffective(context: Context, name: string, change: ChangeView): Promise<void> {
   const { admin } = context.client;
   await context.withProgress(
     `waiting for every shard to apply change ${change.index} to namespace ${name}`,
@@ -260,7 +260,7 @@ function showPlan(
 function show(context: Context, namespace: NamespaceView): ExitCode {
   return context.emit(namespaceRecord(namespace), () => {
     const { configVersion, effectiveVersion, generation } = namespace;
-    recordInactiveReadMode(context, namespace);
+    warnOfInactiveReadMode(context, namespace);
     const behind = effectiveVersion < configVersion ? " (not yet applied by every shard)" : "";
     const head = propertyTable([
       ["namespace", namespace.name],

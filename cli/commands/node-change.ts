@@ -23,8 +23,8 @@ export function addNodeChanges(node: Command, register: RegisterVerb): void {
     );
     const { reason } = call.options;
     if (node.state !== "ACTIVE") {
-      const back = admin.setNodeState({ node: name, state: "ACTIVE", reason });
-      await context.change(`reactivating ${name}`, back);
+      const activation = admin.setNodeState({ node: name, state: "ACTIVE", reason });
+      await context.change(`reactivating ${name}`, activation);
     }
     const result = {
       value: { node: name, moves: 0 },
@@ -47,11 +47,11 @@ export function addNodeChanges(node: Command, register: RegisterVerb): void {
     const name = argument(call, 0);
     const { admin } = context.client;
     const { reason } = call.options;
-    const present = await nodeNamed(context, name);
-    if (present.pid !== null && present.state === "ACTIVE") {
+    const target = await nodeNamed(context, name);
+    if (target.pid !== null && target.state === "ACTIVE") {
       await context.confirm(`${name} is healthy. Remove it from the cluster permanently?`);
     }
-    if (present.state === "ACTIVE" || present.state === "DRAINING") {
+    if (target.state === "ACTIVE" || target.state === "DRAINING") {
       const drain = admin.setNodeState({ node: name, state: "DRAINING", reason });
       const { id } = await context.change(`starting to drain ${name}`, drain);
       await awaitCompletion(

@@ -42,7 +42,7 @@ export function addOperation(program: Command, register: RegisterVerb): void {
     const matches = await context.query(`operation ${id}`, (admin, how) =>
       admin.operations({ ids: [id] }, how),
     );
-    const [first, ...parts] = ordered(matches, id);
+    const [first, ...parts] = parentFirst(matches, id);
     return context.emit({ ...first, parts }, () => operationText(first, parts));
   });
   const watch = operation
@@ -173,13 +173,13 @@ export async function awaitCompletion(
   });
   for (;;) {
     const operations = await context.client.admin.operations({ ids: [id] });
-    const [operation] = ordered(operations, id);
+    const [operation] = parentFirst(operations, id);
     if (!operation.underWay) {
       if (operation.phase === "done") return operation;
-      const why = operation.outcome === "" ? "" : `: ${operation.outcome}`;
-      throw new CacheError("CONFLICT", `operation ${id} was ${operation.phase}${why}`);
+      const detail = operation.outcome === "" ? "" : `: ${operation.outcome}`;
+      throw new CacheError("CONFLICT", `operation ${id} was ${operation.phase}${detail}`);
     }
-    progress.update(Math.floor(barSteps * shareOf(operation)), detailOf(operation, rate));
+    progress.update(Math.floor(barSteps * fractionDone(operation)), detailOf(operation, rate));
     if (performance.now() > deadline) {
       throw new CacheError("DEADLINE_EXCEEDED", goesOn);
     }
@@ -189,12 +189,12 @@ export async function awaitCompletion(
 
 /** Bytes per second over the last few polls. */
 class Rate {
-  readonly #seen: { readonly at: number; readonly bytes: number }[] = [];
+  readonly #samples: { readonly at: number; readonly bytes: number }[] = [];
 
-  after(bytes: number): number {
-    this.#seen.push({ at: performance.now(), bytes });
-    if (this.#seen.length > 10) this.#seen.shift();
-    const [first, last] = [this.#seen[0], this.#seen.at(-1)];
+  update(bytes: number): number {
+    this.#samples.push({ at: performance.now(), bytes });
+    if (this.#samples.length > 10) this.#samples.shift();
+    const [first, last] = [this.#samples[0], this.#samples.at(-1)];
     if (first === undefined || last === undefined || last.at === first.at) return 0;
     return Math.max(0, ((last.bytes - first.bytes) * 1000) / (last.at - first.at));
   }
@@ -204,7 +204,7 @@ class Rate {
 const moveBytes = 1024 * 1024;
 
 /** The completed fraction, 0 to 1, weighted by shard size plus a fixed cost per shard. */
-function shareOf({ progress }: OperationView): number {
+function fractionDone({ progress }: OperationView): number {
   const { moves, movesTotal, bytes, bytesTotal } = progress;
   const total = bytesTotal + movesTotal * moveBytes;
   return total === 0 ? 0 : Math.min((bytes + moves * moveBytes) / total, 0.99);
@@ -214,12 +214,12 @@ function detailOf({ progress, step, kind }: OperationView, rate: Rate): string {
   const { moves, movesTotal, items, bytes, bytesTotal } = progress;
   const shards = kind === "move" || movesTotal === 0 ? [] : [`${moves}/${movesTotal} shards`];
   const size = `${sizeText(bytes)} of ${bytesText(bytesTotal)}`;
-  const copied = [itemsText(items), size, `${bytesText(Math.round(rate.after(bytes)))}/s`];
+  const copied = [itemsText(items), size, `${bytesText(Math.round(rate.update(bytes)))}/s`];
   return [...shards, ...copied, step].join(", ");
 }
 
 /** Sorts the operation before its child operations. */
-function ordered(
+function parentFirst(
   operations: readonly OperationView[],
   id: number,
 ): readonly [OperationView, ...OperationView[]] {
@@ -243,7 +243,7 @@ function operationTable(operations: readonly OperationView[]): string {
       one.kind,
       subjectOf(one),
       one.step,
-      one.underWay ? `${Math.floor(100 * shareOf(one))}%` : "–",
+      one.underWay ? `${Math.floor(100 * fractionDone(one))}%` : "–",
       one.outcome === "" ? one.reason : one.outcome,
     ]),
   );

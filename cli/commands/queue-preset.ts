@@ -8,7 +8,7 @@ import type { Context } from "../context.js";
 const durable = "durable=true";
 const durableSince = 4;
 /** A new cluster serves before it reaches the newest version. Each step takes up to 5 s. */
-const upgradeWait = { everyMs: 250, looksMax: 80 };
+const upgradeWait = { intervalMs: 250, pollsMax: 80 };
 
 /** Job queues must lose nothing, and their scripts may use any key. */
 export const queueSettings: readonly string[] = [
@@ -44,13 +44,13 @@ export async function withQueueSettings(
 }
 
 async function versionBlocker(context: Context): Promise<string | undefined> {
-  for (let check = 1; ; check++) {
+  for (let poll = 1; ; poll++) {
     const status = await context.query("the cluster version", (admin, how) => admin.status(how));
     if (status.version >= durableSince) return undefined;
     const isUpgrading = status.nextVersion !== null && status.nextVersionWaitsFor.length === 0;
-    if (!isUpgrading || check === upgradeWait.looksMax) {
+    if (!isUpgrading || poll === upgradeWait.pollsMax) {
       return `it needs cluster version ${durableSince}, and this cluster has ${status.version}`;
     }
-    await delay(upgradeWait.everyMs);
+    await delay(upgradeWait.intervalMs);
   }
 }

@@ -14,7 +14,7 @@ import { addVoterChanges } from "./voters.js";
 type Unresponsive = { readonly node: string; readonly address: string; readonly error: string };
 
 /** The timeout per node. */
-const requestMs = 1500;
+const nodeTimeoutMs = 1500;
 
 export function addRaft(program: Command, register: RegisterVerb): void {
   const raft = program
@@ -57,10 +57,10 @@ async function viewsOf(context: Context): Promise<readonly (RaftView | Unrespons
   const members = status.nodes.filter(({ state }) => state !== "GONE");
   return Promise.all(
     members.map(({ id, address }) => {
-      const own = first.find((view) => isView(view) && view.node === id);
-      const silent = first.find((view) => !isView(view) && view.address === address);
+      const response = first.find((view) => isView(view) && view.node === id);
+      const failed = first.find((view) => !isView(view) && view.address === address);
       return (
-        own ?? (silent && { ...silent, node: id }) ?? queryNode(context, { node: id, address })
+        response ?? (failed && { ...failed, node: id }) ?? queryNode(context, { node: id, address })
       );
     }),
   );
@@ -71,19 +71,21 @@ function problemOf(views: readonly (RaftView | Unresponsive)[]): string | undefi
   const responses = views.filter(isView);
   const newest = responses.reduce((a, b) => (b.appliedIndex > a.appliedIndex ? b : a));
   const { voters } = newest;
-  const present = voters.filter((id) => responses.some(({ node }) => node === id));
+  const responding = voters.filter((id) => responses.some(({ node }) => node === id));
   const needed = Math.floor(voters.length / 2) + 1;
-  const who = `${present.length} of ${voters.length} voters respond`;
+  const tally = `${responding.length} of ${voters.length} voters respond`;
   if (responses.some(({ role }) => role === "leader")) {
-    return present.length === voters.length ? undefined : `${who}; a quorum requires ${needed}.`;
+    return responding.length === voters.length
+      ? undefined
+      : `${tally}; a quorum requires ${needed}.`;
   }
-  return present.length >= needed
-    ? `No leader at the moment: ${who}, which is enough to elect one.`
-    : `No leader: ${who}, but a quorum requires ${needed}.`;
+  return responding.length >= needed
+    ? `No leader at the moment: ${tally}, which is enough to elect one.`
+    : `No leader: ${tally}, but a quorum requires ${needed}.`;
 }
 
 async function queryNode(context: Context, target: Target): Promise<RaftView | Unresponsive> {
-  const timeoutMs = Math.min(requestMs, context.options.timeout ?? requestMs);
+  const timeoutMs = Math.min(nodeTimeoutMs, context.options.timeout ?? nodeTimeoutMs);
   try {
     return await context.client.admin.raftStatus(target.address, { timeoutMs });
   } catch (error) {

@@ -28,20 +28,20 @@ function addHome(region: Command, register: RegisterVerb): void {
     .option("--dry-run", "show the changes without applying them");
   register<{ readonly lost?: boolean; readonly dryRun?: boolean }>(home, async (context, call) => {
     const { lost = false, dryRun } = call.options;
-    const wanted = argument(call, 0);
-    const settings: Record<string, string> = { home: wanted };
+    const target = argument(call, 0);
+    const settings: Record<string, string> = { home: target };
     if (lost) {
-      const { home: present, regions } = await regionsOf(context);
-      if (present === null || present === wanted) {
-        throw new UsageError(`--lost requires a region other than the current home (${present})`);
+      const { home: current, regions } = await regionsOf(context);
+      if (current === null || current === target) {
+        throw new UsageError(`--lost requires a region other than the current home (${current})`);
       }
-      const responding = regions.find(({ name }) => name === present)?.answering ?? [];
+      const responding = regions.find(({ name }) => name === current)?.answering ?? [];
       if (responding.length > 0 && !dryRun) {
         const still = responding.length === 1 ? "still responds" : "still respond";
-        const text = `Region ${present} is not lost: ${responding.join(", ")} ${still}`;
-        await context.confirm(`${text}. Discard the data that exists only in ${present}?`);
+        const text = `Region ${current} is not lost: ${responding.join(", ")} ${still}`;
+        await context.confirm(`${text}. Discard the data that exists only in ${current}?`);
       }
-      settings["lost_region"] = present;
+      settings["lost_region"] = current;
     }
     return change(context, settings, dryRun);
   });
@@ -55,15 +55,15 @@ function addSurvive(region: Command, register: RegisterVerb): void {
     .option("--in <region>", "region of that backup (default: the one with most memory)")
     .option("--dry-run", "show the changes without applying them");
   register<{ readonly in?: string; readonly dryRun?: boolean }>(survive, async (context, call) => {
-    const wanted = argument(call, 0);
-    if (wanted !== "zone" && wanted !== "region") {
-      throw new UsageError(`invalid failure domain "${wanted}": expected zone or region`);
+    const target = argument(call, 0);
+    if (target !== "zone" && target !== "region") {
+      throw new UsageError(`invalid failure domain "${target}": expected zone or region`);
     }
     const { home } = await regionsOf(context);
     if (home === null)
       throw new UsageError("set a home region first: `cachectl region home <region>`");
     const next = call.options.in === undefined ? {} : { next_region: call.options.in };
-    return change(context, { survive: wanted, ...next }, call.options.dryRun);
+    return change(context, { survive: target, ...next }, call.options.dryRun);
   });
 }
 

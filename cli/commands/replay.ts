@@ -60,7 +60,7 @@ async function runReplay(
   const total = trace.share === undefined ? undefined : 1000;
   using progress = context.progress({ what: "replay", total });
   const startedAt = performance.now();
-  const shown = setInterval(() => {
+  const progressTimer = setInterval(() => {
     const rate = Math.round((1000 * run.requests) / (performance.now() - startedAt));
     const ratio = run.requests === 0 ? 0 : run.hits / run.requests;
     const detail = `${run.requests} requests, ${rate}/s, hit ratio ${ratio.toFixed(4)}`;
@@ -72,7 +72,7 @@ async function runReplay(
     const work = run.run({ trace, items, concurrency, valueBytes, timeoutMs });
     await context.stoppable(() => run.stop(), work);
   } finally {
-    clearInterval(shown);
+    clearInterval(progressTimer);
   }
 }
 

@@ -207,8 +207,8 @@ async function currentShards(
   );
   const unserved = new Set(status.shards.unserved);
   return shards.map((shard) => {
-    const isIdle = shard.state === "serving" && unserved.has(shard.record.id);
-    return isIdle ? { ...shard, state: "not-serving" } : shard;
+    const isUnserved = shard.state === "serving" && unserved.has(shard.record.id);
+    return isUnserved ? { ...shard, state: "not-serving" } : shard;
   });
 }
 

@@ -72,12 +72,12 @@ function statusRecord(status: ClusterStatus) {
   const versions = { version, nextVersion, nextVersionWaitsFor };
   const regions = status.regions === null ? {} : { regions: status.regions };
   const { recovering, disks = [], linkProblems = [] } = status;
-  const waits = recovering.length === 0 ? {} : { recovering };
+  const recovery = recovering.length === 0 ? {} : { recovering };
   const problems = {
     ...(disks.length > 0 && { disks }),
     ...(linkProblems.length > 0 && { linkProblems }),
   };
-  const head = { clusterId, leader, term, mapVersion, nodes, shards, ...waits, ...problems };
+  const head = { clusterId, leader, term, mapVersion, nodes, shards, ...recovery, ...problems };
   const { redisRejections = {} } = status;
   const slowNodes = slowNodeProblems(status.delays ?? []).map(({ text }) => text);
   const slow = slowNodes.length === 0 ? {} : { slowNodes };
@@ -91,11 +91,11 @@ function homeText({ regions, nodes, shards }: ClusterStatus): [string, string][]
     return region === home && state !== "GONE" && pid !== null;
   });
   const fix = "run `cachectl region home OTHER --lost` to fail over now";
-  const meanwhile =
+  const impact =
     shards.serving === shards.total
       ? "other regions are serving its shards"
       : `its shards are unavailable until the region_patience timeout; ${fix}`;
-  if (!isAvailable) return [["home", `${home}, unreachable: ${meanwhile}`]];
+  if (!isAvailable) return [["home", `${home}, unreachable: ${impact}`]];
   const survived =
     leftOut.length > 0 ? `node only, since region ${leftOut.join(", ")} is out of sync` : survive;
   return [["home", `${home}; writes survive the loss of a ${survived}`]];
@@ -131,7 +131,7 @@ function setAsideTexts({ disks = [] }: ClusterStatus): string[] {
 function statusText(context: Context, status: ClusterStatus): string {
   const { green, red, yellow } = context.colours;
   const { total, serving, underReplicated } = status.shards;
-  const { isHealthy, isFlawless, summary: opening } = healthIn(status);
+  const { isHealthy, isFlawless, summary: headline } = healthIn(status);
   const warning = status.asOf === undefined ? undefined : stalenessWarning(status.asOf);
   const servingText = `${serving} of ${total} serving`;
   const copies =
@@ -157,6 +157,6 @@ function statusText(context: Context, status: ClusterStatus): string {
     text.push(`${yellow(rejected)}\n  ${remedyFor(reason)}`);
   }
   if (warning !== undefined) text.unshift(warning);
-  if (!isFlawless) text.unshift((isHealthy ? yellow : red)(`${opening}.`));
+  if (!isFlawless) text.unshift((isHealthy ? yellow : red)(`${headline}.`));
   return text.join("\n\n");
 }

@@ -108,8 +108,8 @@ function addToken(user: Command, register: RegisterVerb): void {
     const expiresAt =
       expires === undefined ? undefined : Date.now() + context.milliseconds("--expires ", expires);
     const creating = context.client.admin.users.newToken(name, { expiresAt });
-    const made = await context.change(`creating a token for ${name}`, creating);
-    return context.emit({ name, ...made, expiresAt: expiresAt ?? null }, () => made.token);
+    const issued = await context.change(`creating a token for ${name}`, creating);
+    return context.emit({ name, ...issued, expiresAt: expiresAt ?? null }, () => issued.token);
   });
 }
 

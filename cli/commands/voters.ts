@@ -21,8 +21,8 @@ export function addVoterChanges(raft: Command, register: RegisterVerb): void {
     const name = argument(call, 0);
     const { state } = await nodeNamed(context, name);
     if (state === "GONE") {
-      const back = "to rejoin, start it with an empty data directory";
-      throw new CacheError("CONFLICT", `${name} was removed from the cluster; ${back}`);
+      const hint = "to rejoin, start it with an empty data directory";
+      throw new CacheError("CONFLICT", `${name} was removed from the cluster; ${hint}`);
     }
     return awaitChange(context, `${name} has caught up`, (view) => hasCaughtUp(view, name));
   });
@@ -36,10 +36,10 @@ export function addVoterChanges(raft: Command, register: RegisterVerb): void {
   register<ForceOption>(remove.argument("<node>", "node ID"), async (context, call) => {
     const name = argument(call, 0);
     const { view } = await leaderView(context);
-    const left = view?.voters.filter((id) => id !== name) ?? [];
-    if (left.length === 1 && view?.voters.includes(name)) {
+    const remaining = view?.voters.filter((id) => id !== name) ?? [];
+    if (remaining.length === 1 && view?.voters.includes(name)) {
       await context.confirm(
-        `${left[0]} would be the only voter, a single point of failure. Continue?`,
+        `${remaining[0]} would be the only voter, a single point of failure. Continue?`,
       );
     }
     return change(context, { add: [], remove: [name], ...call.options });
@@ -87,23 +87,23 @@ async function change(
     const { view, nodes } = await leaderView(context);
     return view !== undefined && isDone(view, nodes);
   });
-  const isApplied =
+  const message =
     changed === undefined ? "the voters are already as requested" : "the voters have changed";
-  return awaitChange(context, isApplied, isDone);
+  return awaitChange(context, message, isDone);
 }
 
 /** Waits until the leader reports the change, then shows the voters. */
 async function awaitChange(
   context: Context,
   what: string,
-  holds: (view: RaftView, nodes: readonly string[]) => boolean,
+  predicate: (view: RaftView, nodes: readonly string[]) => boolean,
 ): Promise<ExitCode> {
   const deadline = performance.now() + (context.options.timeout ?? timeoutMs);
   const see = "see `cachectl raft status`";
   const check = async (): Promise<{ readonly leader: string; readonly view: RaftView }> => {
     for (;;) {
       const { leader, view, nodes } = await leaderView(context);
-      if (leader !== null && view !== undefined && holds(view, nodes)) return { leader, view };
+      if (leader !== null && view !== undefined && predicate(view, nodes)) return { leader, view };
       if (performance.now() > deadline) {
         throw new CacheError("DEADLINE_EXCEEDED", `timed out waiting until ${what}; ${see}`);
       }
@@ -123,7 +123,7 @@ async function awaitChange(
 }
 
 /** Errors are ignored because the leader may have changed; the next poll queries the new one. */
-const none = (): undefined => undefined;
+const ignoreError = (): undefined => undefined;
 
 /** The Raft status of the leader, if there is one, and the names of all nodes. */
 async function leaderView(context: Context): Promise<{
@@ -134,7 +134,8 @@ async function leaderView(context: Context): Promise<{
   const { admin } = context.client;
   const { nodes, leader } = await admin.status();
   const address = nodes.find(({ id }) => id === leader)?.address;
-  const view = address === undefined ? undefined : await admin.raftStatus(address).catch(none);
+  const view =
+    address === undefined ? undefined : await admin.raftStatus(address).catch(ignoreError);
   return { leader, view, nodes: nodes.map(({ id }) => id) };
 }
 

@@ -13,8 +13,8 @@ const lineEnd = /\r\n|\n|\r/;
 export class TraceReader implements AsyncDisposable {
   readonly #text: TraceText;
   #lines: string[] = [];
-  #at = 0;
-  #rest = "";
+  #lineIndex = 0;
+  #partialLine = "";
   #ended = false;
   /** The fraction of the file read, excluding and including the current lines. */
   #shareBefore = 0;
@@ -32,9 +32,9 @@ export class TraceReader implements AsyncDisposable {
 
   /** The approximate fraction of the file consumed so far, 0 to 1; undefined if unknown. */
   get share(): number | undefined {
-    if (this.#ended && this.#at >= this.#lines.length) return 1;
+    if (this.#ended && this.#lineIndex >= this.#lines.length) return 1;
     if (this.#text.share === undefined) return undefined;
-    const within = this.#lines.length === 0 ? 0 : this.#at / this.#lines.length;
+    const within = this.#lines.length === 0 ? 0 : this.#lineIndex / this.#lines.length;
     return this.#shareBefore + (this.#shareAfter - this.#shareBefore) * within;
   }
 
@@ -43,8 +43,8 @@ export class TraceReader implements AsyncDisposable {
    * are skipped. Returns a promise only when more of the file must be read first.
    */
   next(): string | undefined | Promise<string | undefined> {
-    while (this.#at < this.#lines.length) {
-      const line = withoutTrailingBlanks(this.#lines[this.#at++] ?? "");
+    while (this.#lineIndex < this.#lines.length) {
+      const line = withoutTrailingBlanks(this.#lines[this.#lineIndex++] ?? "");
       if (line !== "") return line;
     }
     if (this.#ended) return undefined;
@@ -61,17 +61,17 @@ export class TraceReader implements AsyncDisposable {
   async #read(): Promise<void> {
     const chunk = await this.#text.next();
     if (chunk === undefined) {
-      this.#lines = [this.#rest];
-      this.#rest = "";
+      this.#lines = [this.#partialLine];
+      this.#partialLine = "";
       this.#ended = true;
     } else {
-      this.#lines = (this.#rest + chunk).split(lineEnd);
-      this.#rest = this.#lines.pop() ?? "";
-      if (this.#rest.length > lineBytesMax) {
+      this.#lines = (this.#partialLine + chunk).split(lineEnd);
+      this.#partialLine = this.#lines.pop() ?? "";
+      if (this.#partialLine.length > lineBytesMax) {
         throw new UsageError("a trace line is longer than 64 KiB; expected one key per line");
       }
     }
-    this.#at = 0;
+    this.#lineIndex = 0;
     this.#shareBefore = this.#shareAfter;
     this.#shareAfter = this.#text.share ?? 0;
   }

@@ -78,10 +78,10 @@ export class TraceText {
   async *#decoded(): AsyncGenerator<string> {
     let { head, bytes } = await peek(this.#file());
     if (head.startsWith("1f8b")) ({ head, bytes } = await peek(this.#decompress(bytes)));
-    const other = compressedFormats.find((one) => head.startsWith(one.head));
-    if (other !== undefined) {
-      const advice = `decompress it with \`${other.tool} ${this.#path} | cachectl replay -\``;
-      throw this.#refusal(`is compressed with ${other.by}; ${advice}`);
+    const compression = compressedFormats.find((one) => head.startsWith(one.head));
+    if (compression !== undefined) {
+      const advice = `decompress it with \`${compression.tool} ${this.#path} | cachectl replay -\``;
+      throw this.#formatError(`is compressed with ${compression.by}; ${advice}`);
     }
     const mark = byteOrderMarks.find((one) => head.startsWith(one.head));
     if (mark === undefined || mark.encoding === "utf-8") {
@@ -100,7 +100,7 @@ export class TraceText {
     for await (const part of bytes) {
       const text = part.toString("latin1", from);
       if (text.includes("\0")) {
-        throw this.#refusal("is binary, or UTF-16 without a byte order mark; save it as UTF-8");
+        throw this.#formatError("is binary, or UTF-16 without a byte order mark; save it as UTF-8");
       }
       yield text;
       from = 0;
@@ -123,11 +123,11 @@ export class TraceText {
     try {
       for await (const part of plain as Bytes) yield part;
     } catch (error) {
-      throw this.#refusal(`is a truncated or corrupt gzip file: ${reasonOf(error)}`);
+      throw this.#formatError(`is a truncated or corrupt gzip file: ${reasonOf(error)}`);
     }
   }
 
-  #refusal(what: string): UsageError {
+  #formatError(what: string): UsageError {
     return new UsageError(`${this.#path === "-" ? "standard input" : this.#path} ${what}`);
   }
 }

@@ -9,8 +9,8 @@ export function coloursFor(
   isTerminal: boolean,
   env: Readonly<Record<string, string | undefined>>,
 ): Colours {
-  const refused = (env["NO_COLOR"] ?? "") !== "" || env["TERM"] === "dumb";
-  return picocolors.createColors(isTerminal && !refused);
+  const isDisabled = (env["NO_COLOR"] ?? "") !== "" || env["TERM"] === "dumb";
+  return picocolors.createColors(isTerminal && !isDisabled);
 }
 
 /** Green, yellow or red, by the state's severity. */

@@ -37,8 +37,8 @@ export function memoryText(report: MemoryReport, { isSingle, prefix }: ReportOpt
   return sections.filter((section) => section !== "").join("\n\n");
 }
 
-function namespacesText(namespaces: readonly NamespaceMemory[], isWhole: boolean): string {
-  const details = isWhole ? ["NEVER READ", "NO TTL", "RECLAIMABLE"] : [];
+function namespacesText(namespaces: readonly NamespaceMemory[], isUnfiltered: boolean): string {
+  const details = isUnfiltered ? ["NEVER READ", "NO TTL", "RECLAIMABLE"] : [];
   const heads = ["ITEMS", "BYTES", "LIMIT", ...details];
   return table(
     [{ head: "NAMESPACE" }, ...heads.map(right)],
@@ -47,7 +47,13 @@ function namespacesText(namespaces: readonly NamespaceMemory[], isWhole: boolean
         contents === undefined
           ? ["-", "-", "-"]
           : [...groupCells(contents.live).slice(2), percent(contents.deadBytes / bytes)];
-      return [namespace, items, sizeText(bytes), sizeText(maxBytes), ...(isWhole ? parts : [])];
+      return [
+        namespace,
+        items,
+        sizeText(bytes),
+        sizeText(maxBytes),
+        ...(isUnfiltered ? parts : []),
+      ];
     }),
   );
 }

@@ -19,14 +19,14 @@ export function table(
   rows: readonly (readonly (string | number)[])[],
 ): string {
   if (rows.length === 0) return "(none)";
-  const made = new Table({
+  const output = new Table({
     head: columns.map((column) => column.head),
     colAligns: columns.map((column) => column.align ?? "left"),
     chars: { ...noLines, middle: "  " },
     style: { head: [], border: [], "padding-left": 0, "padding-right": 0 },
   });
-  for (const row of rows) made.push([...row]);
-  return made
+  for (const row of rows) output.push([...row]);
+  return output
     .toString()
     .split("\n")
     .map((line) => line.trimEnd())
@@ -67,11 +67,11 @@ export function durationText(ms: number): string {
 /** A wall-clock time in milliseconds as `2025-01-31 14:05:09+01:00`, in the local time zone. */
 export function timeText(ms: number): string {
   const at = new Date(ms);
-  const two = (value: number): string => String(value).padStart(2, "0");
-  const day = `${at.getFullYear()}-${two(at.getMonth() + 1)}-${two(at.getDate())}`;
-  const time = `${two(at.getHours())}:${two(at.getMinutes())}:${two(at.getSeconds())}`;
+  const pad = (value: number): string => String(value).padStart(2, "0");
+  const day = `${at.getFullYear()}-${pad(at.getMonth() + 1)}-${pad(at.getDate())}`;
+  const time = `${pad(at.getHours())}:${pad(at.getMinutes())}:${pad(at.getSeconds())}`;
   const east = -at.getTimezoneOffset();
-  const offset = `${two(Math.floor(Math.abs(east) / 60))}:${two(Math.abs(east) % 60)}`;
+  const offset = `${pad(Math.floor(Math.abs(east) / 60))}:${pad(Math.abs(east) % 60)}`;
   return `${day} ${time}${east < 0 ? "-" : "+"}${offset}`;
 }
 

@@ -19,7 +19,7 @@ import type { Options } from "./options.js";
 /** The exit code is 1 if the history violates a guarantee. */
 export function checkCommand({ file, json, report: page }: Options): number {
   const { history, events } = readRun(file);
-  const failure = judge(history, events);
+  const failure = firstViolation(history, events);
   if (page !== undefined) {
     const failures = failure === undefined ? [] : [{ ...failure, by: failure.checker }];
     writeText(page, runPage({ title: file, history, events, failures }));
@@ -37,7 +37,7 @@ export function checkCommand({ file, json, report: page }: Options): number {
 }
 
 /** The first violation of a history, if any. */
-function judge(
+function firstViolation(
   history: History,
   events: readonly RunEvent[],
 ): { readonly checker: string; readonly message: string } | undefined {
@@ -56,8 +56,8 @@ function namespacesOf({ operations }: History): CheckedNamespace[] {
   return [...names].map((name) => {
     const spec = workloadNamespaces.find((namespace) => namespace.name === name);
     if (spec !== undefined) return spec;
-    const ours = operations.filter(({ namespace }) => namespace === name);
-    return { name, kind: kindOf(ours), insync: ours.every(({ insync }) => insync) };
+    const matching = operations.filter(({ namespace }) => namespace === name);
+    return { name, kind: kindOf(matching), insync: matching.every(({ insync }) => insync) };
   });
 }
 
@@ -70,12 +70,12 @@ function kindOf(operations: readonly Operation[]): CheckedNamespace["kind"] {
 
 /** Facts that clients could not see: shards that started empty, and how long nodes paused. */
 function factsOf(events: readonly RunEvent[]): WorldFacts {
-  const still = events.filter((event) => {
+  const pauses = events.filter((event) => {
     return event.kind === "fault" && /suspend|pause|stall/.test(event.name);
   });
   return {
     coldStarts: (_namespace, key) => coldStartsIn(events, slotOf(utf8(key))),
-    clockSlackMs: still.reduce((sum, event) => {
+    clockSlackMs: pauses.reduce((sum, event) => {
       return sum + ("until" in event ? (event.until ?? event.at) - event.at : 0);
     }, 0),
   };

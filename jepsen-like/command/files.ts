@@ -37,11 +37,11 @@ export function readRun(path: string): RecordedRun {
 
 /** Writes a text file, creating its directory if necessary. */
 export function writeText(path: string, text: string): void {
-  makeFolderOf(path);
+  makeParentDir(path);
   writeFileSync(path, text);
 }
 
-export function makeFolderOf(path: string): void {
+export function makeParentDir(path: string): void {
   mkdirSync(dirname(path), { recursive: true });
 }
 
@@ -54,7 +54,7 @@ function readText(path: string): string {
 }
 
 /** Stores a plan for `--plan`; returns the path. */
-export function keepPlan(plan: Plan): string {
+export function savePlan(plan: Plan): string {
   const path = `.test-results/chaos/seed-${plan.seed}.plan.json`;
   writeText(path, `${JSON.stringify(plan, undefined, 2)}\n`);
   return path;

@@ -4,19 +4,18 @@ import { takeCheckCounts } from "../invariants/violation.js";
 import { runPage } from "../report/run-page.js";
 import { HarnessFailure, type LiveReport } from "../scenarios/live/live-report.js";
 import { runLive } from "../scenarios/live/run-live.js";
-import { makeFolderOf, readRun, writeText } from "./files.js";
+import { makeParentDir, readRun, writeText } from "./files.js";
 import type { Options } from "./options.js";
 import { countsText, faultLines, guaranteeLines, quantilesText, verdictLines } from "./print.js";
 
 /** The exit code is 1 if a check or the harness fails. */
 export async function liveCommand(options: Options, scenario: string): Promise<number> {
   const { firstSeed: seed, minutes = 1, basePort, report: page, json, trace } = options;
-  const kept = page === undefined ? undefined : `.test-results/chaos/live-${seed}.jsonl`;
-  const history = options.history ?? kept;
-  if (history !== undefined) makeFolderOf(history);
+  const defaultPath = page === undefined ? undefined : `.test-results/chaos/live-${seed}.jsonl`;
+  const history = options.history ?? defaultPath;
+  if (history !== undefined) makeParentDir(history);
   const out = json ? process.stderr : process.stdout;
-  const receive = (line: string): void =>
-    void (trace || !json ? out.write(`${line}\n`) : undefined);
+  const log = (line: string): void => void (trace || !json ? out.write(`${line}\n`) : undefined);
   let report: LiveReport;
   try {
     report = await runLive({
@@ -25,7 +24,7 @@ export async function liveCommand(options: Options, scenario: string): Promise<n
       seed,
       basePort,
       history,
-      hear: receive,
+      log,
     });
   } catch (error) {
     if (!(error instanceof HarnessFailure)) throw error;

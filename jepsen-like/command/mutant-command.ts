@@ -24,7 +24,7 @@ export async function mutantCommand(options: Options): Promise<number> {
   const scenarios = options.scenario === undefined ? mutant.scenarios : [options.scenario];
   const unknown = scenarios.find((name) => !simScenarios().some((one) => one.name === name));
   if (unknown !== undefined) throw new UsageError(`unknown scenario "${unknown}"; see --list`);
-  const built = await builtProgram(program, [inPlaceOf(file)]);
+  const built = await builtProgram(program, [mutationPlugin(file)]);
   const args = [built, scenarios.join(), ...process.argv.slice(2)];
   const child = spawn(process.execPath, args, { stdio: "inherit" });
   const [code] = (await once(child, "close")) as [number | null];
@@ -32,12 +32,12 @@ export async function mutantCommand(options: Options): Promise<number> {
 }
 
 /** @throws {UsageError} when the mutant is unknown, or no simulated run detects it */
-function scenarioMutant(asked: string): ScenarioMutant {
-  const match = catalogue.find(({ name, at }) => asked === name || asked === at);
+function scenarioMutant(query: string): ScenarioMutant {
+  const match = catalogue.find(({ name, at }) => query === name || query === at);
   if (match === undefined) {
-    const near = catalogue.filter(({ name, at }) => `${name} ${at}`.includes(asked)).map(nameOf);
-    const hint = near.length === 0 ? "they are in jepsen-like/mutants/" : near.join(", ");
-    throw new UsageError(`no mutant or marker is called "${asked}"; ${hint}`);
+    const similar = catalogue.filter(({ name, at }) => `${name} ${at}`.includes(query)).map(nameOf);
+    const hint = similar.length === 0 ? "they are in jepsen-like/mutants/" : similar.join(", ");
+    throw new UsageError(`no mutant or marker is called "${query}"; ${hint}`);
   }
   if ("test" in match) {
     throw new UsageError(`no simulated run notices ${match.name}, only ${match.test} does`);
@@ -50,7 +50,7 @@ function nameOf({ name }: Mutant): string {
 }
 
 /** A bundler plugin that substitutes the mutated source for the file. */
-function inPlaceOf({ path, text }: MutatedFile): Plugin {
+function mutationPlugin({ path, text }: MutatedFile): Plugin {
   const changed = resolve(root, path);
   return {
     name: "mutant",

@@ -98,7 +98,7 @@ export function readOptions(args: readonly string[]): Options {
   );
   const { world: worldName = isProtocols ? "live" : "sim" } = values;
   const world = worlds.find((name) => name === worldName);
-  if (world === undefined) throw wrong("world", worlds.join(" or "), worldName);
+  if (world === undefined) throw invalidOption("world", worlds.join(" or "), worldName);
   for (const [first, second] of conflicts) {
     const both = isGiven(values[first]) && isGiven(values[second]);
     if (both) throw new UsageError(`--${first} and --${second} exclude each other`);
@@ -106,13 +106,13 @@ export function readOptions(args: readonly string[]): Options {
   const single = values.seed !== undefined;
   const firstSeed = seedOf(single ? "seed" : "first-seed", values.seed ?? values["first-seed"]);
   const minutes = values.minutes === undefined ? undefined : minutesOf(values.minutes);
-  const usual = isProtocols ? seedsPerCycle : 100;
-  const unbounded = minutes === undefined ? usual : Number.POSITIVE_INFINITY;
-  const asked = values.seeds === undefined ? unbounded : countOf(values.seeds);
-  const seeds = single || values.plan !== undefined ? 1 : asked;
+  const defaultSeeds = isProtocols ? seedsPerCycle : 100;
+  const unbounded = minutes === undefined ? defaultSeeds : Number.POSITIVE_INFINITY;
+  const requested = values.seeds === undefined ? unbounded : countOf(values.seeds);
+  const seeds = single || values.plan !== undefined ? 1 : requested;
   if (trace && seeds !== 1 && values.mutant === undefined)
     throw new UsageError("--trace wants one seed: --seed N");
-  const many = values.seeds !== undefined && asked > 1 && !isProtocols;
+  const many = values.seeds !== undefined && requested > 1 && !isProtocols;
   if (values.faults !== undefined && !isProtocols) {
     throw new UsageError("--faults needs --scenario protocols");
   }
@@ -129,7 +129,7 @@ export function readOptions(args: readonly string[]): Options {
     throw new UsageError("--base-port is of the live world; the simulated one opens no port");
   }
   if (report !== undefined && !/\.html?$/.test(report))
-    throw wrong("report", "a .html file", report);
+    throw invalidOption("report", "a .html file", report);
   return {
     task: taskOf(values),
     world,
@@ -176,9 +176,9 @@ function parse(args: readonly string[]): Values {
   try {
     return parseArgs({ options: config, args: joinNegatives(args), strict: true }).values;
   } catch (error) {
-    const [why] = (error instanceof Error ? error.message : String(error)).split(". ");
+    const [reason] = (error instanceof Error ? error.message : String(error)).split(". ");
     const allowed = Object.keys(config).map((name) => `--${name}`);
-    throw new UsageError(`${why}; allowed are ${allowed.join(" ")}`);
+    throw new UsageError(`${reason}; allowed are ${allowed.join(" ")}`);
   }
 }
 
@@ -209,19 +209,19 @@ const seedMax = 2 ** 32 - 1;
 function seedOf(option: string, text = "1"): number {
   const seed = /^[+-]?\d+$/.test(text) ? Number(text) : Number.NaN;
   if (seed >= seedMin && seed <= seedMax) return seed;
-  throw wrong(option, `a 32-bit integer, ${seedMin} to ${seedMax}`, text);
+  throw invalidOption(option, `a 32-bit integer, ${seedMin} to ${seedMax}`, text);
 }
 
 function countOf(text: string): number {
   const count = /^\d+$/.test(text) ? Number(text) : 0;
   if (count >= 1 && Number.isSafeInteger(count)) return count;
-  throw wrong("seeds", "a whole number of at least 1", text);
+  throw invalidOption("seeds", "a whole number of at least 1", text);
 }
 
 function minutesOf(text: string): number {
   const minutes = /^\d*\.?\d+$/.test(text) ? Number(text) : 0;
   if (minutes > 0) return minutes;
-  throw wrong("minutes", "a number above 0", text);
+  throw invalidOption("minutes", "a number above 0", text);
 }
 
 const basePortMax = 65_536 - portsOfRuns;
@@ -229,10 +229,10 @@ const basePortMax = 65_536 - portsOfRuns;
 function portOf(text = String(defaultBasePort)): number {
   const port = /^\d+$/.test(text) ? Number(text) : 0;
   if (port >= 1024 && port <= basePortMax) return port;
-  throw wrong("base-port", `a port, 1024 to ${basePortMax}`, text);
+  throw invalidOption("base-port", `a port, 1024 to ${basePortMax}`, text);
 }
 
-function wrong(option: string, allowed: string, given: string): UsageError {
+function invalidOption(option: string, allowed: string, given: string): UsageError {
   return new UsageError(`--${option} must be ${allowed}, not ${JSON.stringify(given)}`);
 }
 

@@ -33,8 +33,7 @@ type ProtocolSummary = {
 
 export async function protocolsCommand(options: Options): Promise<CommandResult> {
   const { firstSeed, minutes = Number.POSITIVE_INFINITY, basePort, json, verbose, trace } = options;
-  const receive = (line: string): void =>
-    void process[json ? "stderr" : "stdout"].write(`${line}\n`);
+  const log = (line: string): void => void process[json ? "stderr" : "stdout"].write(`${line}\n`);
   const start = performance.now();
   const found: ProtocolFailure[] = [];
   const faults: Record<string, number> = {};
@@ -45,25 +44,25 @@ export async function protocolsCommand(options: Options): Promise<CommandResult>
     if (performance.now() - start > minutes * 60_000) break;
     const plan = planOf(seed, options.faults);
     seeds++;
-    receive(
+    log(
       `seed ${seed}: ${Object.entries(plan.settings)
         .map((one) => one.join("="))
         .join(" ")}`,
     );
     try {
-      for await (const round of runProtocols(plan, { basePort, hear: receive })) {
+      for await (const round of runProtocols(plan, { basePort, log })) {
         operations += round.calls;
         if (round.injected !== undefined) faults[round.fault] = (faults[round.fault] ?? 0) + 1;
         for (const failure of failuresOf(round)) {
           found.push(failure);
-          if (failure.bug === undefined || verbose || trace) receive(failureText(failure));
+          if (failure.bug === undefined || verbose || trace) log(failureText(failure));
         }
       }
     } catch (error) {
       // One seed's failed setup must not discard the results of the others.
       const message = error instanceof Error ? (error.stack ?? error.message) : String(error);
       harnessErrors.push({ seed, message });
-      receive(`seed ${seed} could not be run: ${message}`);
+      log(`seed ${seed} could not be run: ${message}`);
     }
   }
   const summary: ProtocolSummary = {
@@ -79,7 +78,7 @@ export async function protocolsCommand(options: Options): Promise<CommandResult>
     harnessErrors,
     inconclusive: found.filter(({ status }) => status === "inconclusive"),
   };
-  if (!json) receive(summaryText(summary));
+  if (!json) log(summaryText(summary));
   const isClean =
     summary.failures.length + harnessErrors.length === 0 && Object.keys(faults).length > 0;
   return { code: isClean ? 0 : 1, summary };

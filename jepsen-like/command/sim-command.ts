@@ -11,7 +11,7 @@ import { type RunWatch, runPlan, type SeedReport } from "../scenarios/run-seed.j
 import { scenarioOf } from "../scenarios/scenarios.js";
 import { shrinkPlan } from "../shrink.js";
 import { Recording } from "../world/sim/recording.js";
-import { keepPlan, readPlan, writeRun, writeText } from "./files.js";
+import { readPlan, savePlan, writeRun, writeText } from "./files.js";
 import { type Options, seedsFrom } from "./options.js";
 import { type CommandResult, failureText, summaryObject, summaryText } from "./print.js";
 import { replayLine, Totals } from "./totals.js";
@@ -47,12 +47,12 @@ export async function simCommand(
     if (totals.seeds % progressSeeds === 0) process.stderr.write(progressText(totals));
   };
   if (seeds === 1) {
-    const report = await runHere(options, totals.scenario, (watch) => run(firstSeed, watch));
+    const report = await runInProcess(options, totals.scenario, (watch) => run(firstSeed, watch));
     receive(report);
     if (!json) process.stdout.write(`trace ${report.traceHash}\n`);
   } else {
     await runMany(options, scenario, stop, receive);
-    if (isRecorded(options)) await runHere(options, scenario, (watch) => run(shown, watch));
+    if (isRecorded(options)) await runInProcess(options, scenario, (watch) => run(shown, watch));
   }
   // A shrunk plan could not be replayed with the mutant.
   const minimal = stop.aborted || mutant !== "" ? undefined : minimize(totals, plan);
@@ -76,13 +76,13 @@ async function runMany(
 ): Promise<void> {
   const { firstSeed, seeds, minutes = Number.POSITIVE_INFINITY } = options;
   const deadline = performance.now() + minutes * 60_000;
-  function* wanted(): Generator<number> {
+  function* seedsToRun(): Generator<number> {
     for (const seed of seedsFrom(firstSeed, seeds)) {
       if (stop.aborted || performance.now() >= deadline) return;
       yield seed;
     }
   }
-  await runSeeds({ scenario, seeds: wanted() }, receive);
+  await runSeeds({ scenario, seeds: seedsToRun() }, receive);
 }
 
 function isRecorded({ history, report }: Options): boolean {
@@ -90,7 +90,7 @@ function isRecorded({ history, report }: Options): boolean {
 }
 
 /** Runs one seed in this process, with all requested observers. */
-async function runHere(
+async function runInProcess(
   options: Options,
   scenario: string,
   run: (watch: RunWatch) => SeedReport | Promise<SeedReport>,
@@ -132,7 +132,7 @@ function minimize(totals: Totals, given: Plan | undefined): Minimal | undefined 
   const { seed, invariant } = failure;
   const plan = given ?? (scenario === undefined ? planOf(seed) : planOfScenario(scenario, seed));
   const { plan: small, runs, complete } = shrinkPlan(plan, invariant);
-  const replay = `npm run chaos -- --plan ${keepPlan(small)} --trace`;
+  const replay = `npm run chaos -- --plan ${savePlan(small)} --trace`;
   return { minimal: { seed, runs, complete, faults: small.faults, replay } };
 }
 

@@ -8,16 +8,16 @@ import {
   type AdminHistory,
   type AdminOperation,
   adminText,
-  type SeenNamespace,
+  type ObservedNamespace,
 } from "../admin-history.js";
 import { checkLinearizable, type Model, type Timed } from "./linearizability.js";
 import { countCheck, demand, Violation } from "./violation.js";
 
 /** Version 0 means absent. A version that appears in no response is named after its request. */
-type NamespaceState = Omit<SeenNamespace, "version"> & { readonly version: number | string };
+type NamespaceState = Omit<ObservedNamespace, "version"> & { readonly version: number | string };
 
 /** An event for a namespace's model: an operation, or the final state. */
-type NamespaceEvent = AdminOperation | { readonly atEnd: SeenNamespace | undefined };
+type NamespaceEvent = AdminOperation | { readonly atEnd: ObservedNamespace | undefined };
 
 const absent: NamespaceState = { version: 0, generation: 0, mark: 0 };
 
@@ -42,7 +42,7 @@ function step(state: NamespaceState, operation: AdminOperation): NamespaceState 
     case "create":
       return exists ? undefined : { version, generation: 1, mark: action.mark };
     case "set": {
-      if (!exists || !mayBe(state.version, action.expectVersion)) return undefined;
+      if (!exists || !mayEqual(state.version, action.expectVersion)) return undefined;
       return { ...state, version, mark: action.mark };
     }
     case "flush":
@@ -56,20 +56,23 @@ function step(state: NamespaceState, operation: AdminOperation): NamespaceState 
 }
 
 /** A version that no response revealed may have any value. */
-function mayBe(version: NamespaceState["version"], expected: number): boolean {
+function mayEqual(version: NamespaceState["version"], expected: number): boolean {
   return expected === 0 || typeof version === "string" || version === expected;
 }
 
-function atEnd(state: NamespaceState, seen: SeenNamespace | undefined): NamespaceState | undefined {
+function atEnd(
+  state: NamespaceState,
+  seen: ObservedNamespace | undefined,
+): NamespaceState | undefined {
   if (seen === undefined) return state.version === 0 ? state : undefined;
-  if (state.version === 0 || !mayBe(state.version, seen.version)) return undefined;
+  if (state.version === 0 || !mayEqual(state.version, seen.version)) return undefined;
   const isSame = state.mark === seen.mark && state.generation === seen.generation;
   return isSame ? state : undefined;
 }
 
 /** The final control state, as far as operators can change it. */
 export type AdminEnd = {
-  namespace(name: string): SeenNamespace | undefined;
+  namespace(name: string): ObservedNamespace | undefined;
   /** The retained handover records, by id. */
   readonly handOvers: ReadonlyMap<number, Pick<HandOverRecord, "shard" | "phase">>;
 };
@@ -103,7 +106,7 @@ function checkHandOver(operation: AdminOperation, { handOvers }: AdminEnd): void
 
 function checkNamespace(
   operations: readonly AdminOperation[],
-  seen: SeenNamespace | undefined,
+  seen: ObservedNamespace | undefined,
 ): void {
   const counted = operations.filter(({ ending }) => ending !== "fail");
   const events: Timed<NamespaceEvent>[] = counted.map((operation) => ({
@@ -124,22 +127,22 @@ function checkNamespace(
 function checkOnce(operations: readonly AdminOperation[]): void {
   for (const operation of operations) {
     const [first] = operation.replies;
-    const alike = operation.replies.every(
+    const identical = operation.replies.every(
       ({ index, value }) => index === first?.index && value === first.value,
     );
-    demand(alike, "admin", () => `a request took effect twice: ${adminText(operation)}`);
+    demand(identical, "admin", () => `a request took effect twice: ${adminText(operation)}`);
   }
 }
 
 /** Every config that was ever seen was requested, and the request was not refused. */
 function checkMarks({ operations, versions }: AdminHistory): void {
-  const asked = new Map<number, AdminOperation>();
+  const byMark = new Map<number, AdminOperation>();
   for (const operation of operations) {
-    if ("mark" in operation.action) asked.set(operation.action.mark, operation);
+    if ("mark" in operation.action) byMark.set(operation.action.mark, operation);
   }
   const reads = operations.flatMap(({ seen }) => seen ?? []);
   for (const seen of [...reads, ...versions]) {
-    const source = asked.get(seen.mark);
+    const source = byMark.get(seen.mark);
     demand(source !== undefined, "admin", () => `nobody asked for ${JSON.stringify(seen)}`);
     demand(source.ending !== "fail", "admin", () => {
       return `${adminText(source)} was refused, yet it is there: ${JSON.stringify(seen)}`;

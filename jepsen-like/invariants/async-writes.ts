@@ -8,7 +8,7 @@ import type { SlotRange } from "../../src/model/shard-map.js";
 import { slotOf } from "../../src/model/slot.js";
 import { type Operation, operationText } from "../history.js";
 import { checkLinearizable, type Model } from "./linearizability.js";
-import { type KeyEvent, lastAttemptAt, mayComeAgain, timedEvents } from "./object-models.js";
+import { type KeyEvent, lastAttemptAt, mayRepeat, timedEvents } from "./object-models.js";
 import { countCheck, demand, Violation } from "./violation.js";
 
 /** The relevant fields of a loss record. */
@@ -58,9 +58,9 @@ export function checkAsyncLosses(operations: readonly Operation[], losses: reado
       if (read.sequence === 0) {
         if (mayHaveDeleted(deletes, write, read)) continue;
         if (unknowns.some((one) => one.invokedAt < read.operation.endedAt)) continue;
-        if (writes.some((other) => isGivenUp(other, read, losses))) continue;
+        if (writes.some((other) => isCoveredByLoss(other, read, losses))) continue;
       }
-      demand(isGivenUp(write, read, losses), "async", () => {
+      demand(isCoveredByLoss(write, read, losses), "async", () => {
         const lost = operationText(write.operation);
         return `${operationText(operation)} lacks ${lost}, and no loss record between says so`;
       });
@@ -71,12 +71,12 @@ export function checkAsyncLosses(operations: readonly Operation[], losses: reado
 function mayHaveDeleted(deletes: readonly Operation[], write: Mark, read: Mark): boolean {
   if (write.operation.action.f === "delete") return true;
   return deletes.some((one) => {
-    const isOlder = one.endedAt < write.operation.invokedAt && !mayComeAgain(one);
+    const isOlder = one.endedAt < write.operation.invokedAt && !mayRepeat(one);
     return !isOlder && one.invokedAt <= read.operation.endedAt;
   });
 }
 
-function isGivenUp(write: Mark, read: Mark, losses: readonly Loss[]): boolean {
+function isCoveredByLoss(write: Mark, read: Mark, losses: readonly Loss[]): boolean {
   return losses.some(
     (loss) =>
       loss.keptThrough < write.sequence &&
@@ -109,44 +109,44 @@ const unknownState = "?";
  * Checks one key epoch by epoch. Its state at the beginning of an epoch is unknown; operations that
  * ended in another epoch, or of unknown outcome, may have taken effect in this one. For each
  * earlier loss the key may be dropped once: a deposed primary returned and reported it as lost.
- * @param stoodStillMs how long an attempt may have waited at a process that paused
+ * @param pausedMs how long an attempt may have waited at a process that paused
  */
 export function checkEpochs(
   operations: readonly Operation[],
   model: Model<string, KeyEvent>,
   losses: readonly Loss[],
-  stoodStillMs = 0,
+  pausedMs = 0,
 ): void {
-  const answered = operations.filter(
+  const succeeded = operations.filter(
     ({ ending, action, linearizable }) => ending === "ok" && (action.f !== "get" || linearizable),
   );
   const epochs = new Map<number, Operation[]>();
-  for (const operation of answered) {
+  for (const operation of succeeded) {
     const epoch = operation.answer?.epoch ?? 0;
     const existing = epochs.get(epoch);
     if (existing === undefined) epochs.set(epoch, [operation]);
     else existing.push(operation);
   }
-  for (const [epoch, ours] of epochs) {
-    if (ours.length < 2) continue;
-    const begin = Math.min(...ours.map(({ invokedAt }) => invokedAt));
-    const end = Math.max(...ours.map(({ endedAt }) => endedAt));
-    const perhaps = operations.filter((operation) => {
+  for (const [epoch, inEpoch] of epochs) {
+    if (inEpoch.length < 2) continue;
+    const begin = Math.min(...inEpoch.map(({ invokedAt }) => invokedAt));
+    const end = Math.max(...inEpoch.map(({ endedAt }) => endedAt));
+    const possible = operations.filter((operation) => {
       const { action, answer, invokedAt, endedAt, ending } = operation;
       if (action.f === "get" || (ending === "ok" && answer?.epoch === epoch)) return false;
-      const until = Math.max(endedAt, lastAttemptAt(operation, stoodStillMs));
+      const until = Math.max(endedAt, lastAttemptAt(operation, pausedMs));
       return invokedAt <= end && until >= begin;
     });
-    const [first] = ours;
+    const [first] = inEpoch;
     const drops = losses.filter((loss) => first && loss.toEpoch <= epoch && isLossOf(loss, first));
     const events = timedEvents(
-      [...ours, ...perhaps.map(asUnknown)],
+      [...inEpoch, ...possible.map(asUnknown)],
       drops.map(() => begin),
     );
     countCheck("async");
     const verdict = checkLinearizable(withUnknownStart(model), events);
     if (verdict.kind === "linearizable") continue;
-    const lines = ours.slice(0, 50).map(operationText).join("\n");
+    const lines = inEpoch.slice(0, 50).map(operationText).join("\n");
     throw new Violation("async", `epoch ${epoch} is ${verdict.kind}:\n${lines}`);
   }
 }

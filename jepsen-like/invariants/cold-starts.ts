@@ -14,7 +14,7 @@ import { countCheck, Violation } from "./violation.js";
 type Outage = { readonly since: number; isRegionLost: boolean };
 
 /** Watches the control state and checks each cold start. */
-export class ColdStartWatch {
+export class ColdStartChecker {
   readonly #cluster: SimCluster;
   readonly #outages = new Map<ShardId, Outage>();
 
@@ -34,11 +34,11 @@ export class ColdStartWatch {
         // A scenario may drop individual messages on a connected link.
         if (this.#cluster.network.intercept === undefined) checkShard(this.#cluster, last, before);
       }
-      this.#note(shard, state);
+      this.#trackOutage(shard, state);
     }
   }
 
-  #note(shard: Shard, state: ControlState): void {
+  #trackOutage(shard: Shard, state: ControlState): void {
     if (shard.primary !== undefined && isEligible(state.nodes, shard.primary)) {
       this.#outages.delete(shard.id);
       return;
@@ -98,16 +98,16 @@ function checkShard(cluster: SimCluster, shard: Shard, before: ControlState): vo
     throw new Violation("I31", text);
   }
   // Allow time for the messages, their responses and the log entry.
-  const surelyMs = 3 * settings.leaseWaitMs + 1500;
+  const minUptimeMs = 3 * settings.leaseWaitMs + 1500;
   const nodes = [...cluster.nodes.values()];
   const reached = nodes.filter(
-    (node) => node === leader || reaches(cluster, leader, node, surelyMs),
+    (node) => node === leader || reaches(cluster, leader, node, minUptimeMs),
   );
   for (const member of shard.inSync) {
     const holder = nodes.find((node) => isProcess(node, member));
     if (holder === undefined) continue;
     const witness = reached.find((node) => {
-      return node === holder || reaches(cluster, node, holder, surelyMs);
+      return node === holder || reaches(cluster, node, holder, minUptimeMs);
     });
     if (witness === undefined) continue;
     const how = witness === leader ? "hears" : `reaches ${witness.id}, which hears`;
@@ -121,12 +121,12 @@ function isProcess({ running }: SimNode, { incarnation }: Member): boolean {
 }
 
 /** Whether messages have passed both ways for the given time, and both processes were awake. */
-function reaches(cluster: SimCluster, one: SimNode, other: SimNode, surelyMs: number): boolean {
+function reaches(cluster: SimCluster, one: SimNode, other: SimNode, minUptimeMs: number): boolean {
   const since = Math.max(
     cluster.network.openSince(one.id, other.id),
     cluster.network.openSince(other.id, one.id),
     one.running?.process.awakeSince ?? Number.POSITIVE_INFINITY,
     other.running?.process.awakeSince ?? Number.POSITIVE_INFINITY,
   );
-  return cluster.now - since >= surelyMs;
+  return cluster.now - since >= minUptimeMs;
 }

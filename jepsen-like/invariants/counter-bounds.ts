@@ -10,19 +10,19 @@ type Growth = { readonly at: number; readonly sum: number };
 
 /**
  * Checks one counter; every delta is above 0.
- * @param kept the shard's cold start times; given only if no acknowledged write may otherwise be
- * lost
+ * @param coldStarts the shard's cold start times; given only if no acknowledged write may otherwise
+ * be lost
  */
 export function checkCounterBounds(
   operations: readonly Operation[],
-  kept: readonly number[] | undefined,
+  coldStarts: readonly number[] | undefined,
 ): void {
   const increments = operations.filter(({ action }) => action.f === "increment");
   // Clients never delete counters, but history files represent a cold start as a delete.
   const deletes = operations.flatMap(({ action, invokedAt }) =>
     action.f === "delete" ? [invokedAt] : [],
   );
-  const asked = growth(increments, ({ invokedAt }) => invokedAt);
+  const requested = growth(increments, ({ invokedAt }) => invokedAt);
   const acked = growth(
     increments.filter(({ ending }) => ending === "ok"),
     ({ endedAt }) => endedAt,
@@ -30,18 +30,18 @@ export function checkCounterBounds(
   for (const operation of operations) {
     const { ending, answer, linearizable, action, invokedAt, endedAt } = operation;
     if (ending !== "ok" || answer === undefined) continue;
-    const shown = Number(answer.value ?? 0);
-    const most = sumAt(asked, endedAt, true);
-    demand(shown <= most, "counter", () => {
-      return `${operationText(operation)} shows more than the ${most} ever asked for`;
+    const observed = Number(answer.value ?? 0);
+    const upper = sumAt(requested, endedAt, true);
+    demand(observed <= upper, "counter", () => {
+      return `${operationText(operation)} shows more than the ${upper} ever asked for`;
     });
     const counts = action.f === "increment" || (action.f === "get" && linearizable);
-    if (kept === undefined || !counts) continue;
-    if (kept.some((at) => at <= endedAt) || deletes.some((at) => at <= endedAt)) continue;
+    if (coldStarts === undefined || !counts) continue;
+    if (coldStarts.some((at) => at <= endedAt) || deletes.some((at) => at <= endedAt)) continue;
     const own = action.f === "increment" ? action.delta : 0;
-    const least = sumAt(acked, invokedAt, false) + own;
-    demand(shown >= least, "counter", () => {
-      return `${operationText(operation)} shows less than the ${least} acknowledged before`;
+    const lower = sumAt(acked, invokedAt, false) + own;
+    demand(observed >= lower, "counter", () => {
+      return `${operationText(operation)} shows less than the ${lower} acknowledged before`;
     });
   }
 }

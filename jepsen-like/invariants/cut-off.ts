@@ -22,7 +22,7 @@ export type CutOffCounts = { readonly answered: number; readonly refused: number
 
 /** Tolerances for clock drift, and for the delay in recording the start of the partition. */
 const drift = 1.02;
-const noticedMs = 50;
+const detectionMs = 50;
 
 /**
  * Checks every operation that began after the lease of a partitioned primary had definitely
@@ -33,17 +33,17 @@ export function checkCutOff(history: History, cutOffs: readonly CutOff[]): CutOf
   let answered = 0;
   let refused = 0;
   for (const { node, shards, from, to, leaseMs, probes } of cutOffs) {
-    const overAt = from + leaseMs * drift + noticedMs;
+    const expiredAt = from + leaseMs * drift + detectionMs;
     for (const operation of history.operations) {
       const { answer, client, ending, endedAt, invokedAt, linearizable } = operation;
-      if (invokedAt < overAt || invokedAt >= to) continue;
+      if (invokedAt < expiredAt || invokedAt >= to) continue;
       const isProbe = probes.includes(client);
       if (isProbe && ending !== "ok") refused++;
       if (ending !== "ok" || answer === undefined || endedAt >= to || !linearizable) continue;
       if (isProbe) answered++;
       const epoch = shards.get(answer.shard);
       demand(epoch === undefined || answer.epoch > epoch, "I7", () => {
-        const since = Math.round(invokedAt - overAt);
+        const since = Math.round(invokedAt - expiredAt);
         return `${node} answered ${since} ms after its lease was over: ${operationText(operation)}`;
       });
     }

@@ -47,9 +47,9 @@ function textOf({ operation }: Write): string {
 
 function checkHit(read: Operation, write: Write | undefined, clockSlackMs: number): void {
   if (write === undefined || write.operation.ending !== "ok") return;
-  const deadAt = write.operation.endedAt + write.ttlMs * drift + slackMs + clockSlackMs;
-  demand(read.invokedAt <= deadAt, "expiry", () => {
-    return `${operationText(read)} shows an item that is dead since ${deadAt.toFixed(0)}`;
+  const expiresAt = write.operation.endedAt + write.ttlMs * drift + slackMs + clockSlackMs;
+  demand(read.invokedAt <= expiresAt, "expiry", () => {
+    return `${operationText(read)} shows an item that is dead since ${expiresAt.toFixed(0)}`;
   });
 }
 
@@ -60,11 +60,11 @@ function checkMiss(
   coldStarts: readonly number[],
   shiftedMs: number,
 ): void {
-  const sure = writes.findLast(
+  const lastAcked = writes.findLast(
     ({ operation }) => operation.ending === "ok" && operation.endedAt < read.invokedAt,
   );
-  if (sure === undefined) return;
-  const since = sure.operation.invokedAt;
+  if (lastAcked === undefined) return;
+  const since = lastAcked.operation.invokedAt;
   if (coldStarts.some((at) => at >= since && at <= read.endedAt)) return;
   const candidates = writes.filter(
     ({ operation }) => operation.endedAt >= since && operation.invokedAt <= read.endedAt,
@@ -74,6 +74,6 @@ function checkMiss(
       read.endedAt + shiftedMs < operation.invokedAt + ttlMs / drift - graceMs,
   );
   demand(!allAlive, "expiry", () => {
-    return `${operationText(read)} misses what lives: ${operationText(sure.operation)}`;
+    return `${operationText(read)} misses what lives: ${operationText(lastAcked.operation)}`;
   });
 }

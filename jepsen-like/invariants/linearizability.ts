@@ -9,7 +9,7 @@
 //   this shortcut, each such operation would double the search.
 // - Among identical indeterminate operations, the earliest is linearized first.
 
-import { workedMs } from "../worked-time.js";
+import { cpuMs } from "../cpu-time.js";
 
 export type Model<State, Op> = {
   readonly initial: State;
@@ -90,7 +90,7 @@ export function checkLinearizable<State, Op>(
   stepsMax = 5_000_000,
   millisecondsMax = 60_000,
 ): Verdict<Op> {
-  return new Search(model, history).run(stepsMax, workedMs() + millisecondsMax);
+  return new Search(model, history).run(stepsMax, cpuMs() + millisecondsMax);
 }
 
 class Search<State, Op> {
@@ -118,14 +118,14 @@ class Search<State, Op> {
   run(stepsMax: number, deadline: number): Verdict<Op> {
     let moves = this.#moves();
     for (let steps = 0; this.#search.ended < this.#needed; steps++) {
-      const late = steps % 1024 === 1023 && workedMs() > deadline;
+      const late = steps % 1024 === 1023 && cpuMs() > deadline;
       if (steps > stepsMax || late) return { kind: "unknown" };
       const [move, ...others] = moves;
       if (move !== undefined) {
         moves = this.#take(move, others) ? this.#moves() : others;
         continue;
       }
-      this.#noteStuck();
+      this.#recordStuck();
       const frame = this.#stack.pop();
       if (frame === undefined) {
         return { kind: "illegal", explained: Math.max(0, this.#best), stuckAt: this.#stuckAt };
@@ -140,28 +140,28 @@ class Search<State, Op> {
   #moves(): readonly Move<State, Op>[] {
     const moves: (Move<State, Op> & { readonly until: number })[] = [];
     /** The operations whose results might depend on one of unknown outcome. */
-    const attentive: Op[] = [];
+    const dependents: Op[] = [];
     let entry = this.#head.next;
     for (; entry?.end !== undefined; entry = entry.next) {
       const { operation } = entry.timed;
       const after = this.#step(operation);
       if (after !== undefined) {
-        if (this.#model.isRead(operation) && this.#isPresent(after))
+        if (this.#model.isRead(operation) && this.#isCurrent(after))
           return [{ take: entry, after }];
         moves.push({ take: entry, after, until: entry.timed.endedAt });
       }
-      if (after === undefined || !this.#model.isBlind(operation)) attentive.push(operation);
+      if (after === undefined || !this.#model.isBlind(operation)) dependents.push(operation);
     }
     moves.sort((a, b) => a.until - b.until);
-    return [...moves, ...this.#unknownMoves(entry?.at ?? Number.POSITIVE_INFINITY, attentive)];
+    return [...moves, ...this.#unknownMoves(entry?.at ?? Number.POSITIVE_INFINITY, dependents)];
   }
 
-  #isPresent(state: State): boolean {
+  #isCurrent(state: State): boolean {
     return this.#model.text(state) === this.#model.text(this.#search.state);
   }
 
   /** Indeterminate operations that began by then and on which something would depend. */
-  #unknownMoves(firstEnd: number, attentive: readonly Op[]): Move<State, Op>[] {
+  #unknownMoves(firstEnd: number, dependents: readonly Op[]): Move<State, Op>[] {
     const open: { readonly kind: Kind<Op>; readonly operation: Op }[] = [];
     for (const kind of this.#kinds) {
       const next = kind.members[kind.taken];
@@ -173,17 +173,17 @@ class Search<State, Op> {
     for (const { kind, operation } of open) {
       const after = this.#step(operation);
       if (after === undefined) continue;
-      const isNoticed =
-        attentive.some((one) => this.#notices(one, after)) ||
-        others.some((one) => one.kind !== kind && this.#notices(one.operation, after)) ||
-        (kind.members.length > kind.taken + 1 && this.#notices(operation, after));
-      if (isNoticed) moves.push({ take: kind, after });
+      const isObserved =
+        dependents.some((one) => this.#observes(one, after)) ||
+        others.some((one) => one.kind !== kind && this.#observes(one.operation, after)) ||
+        (kind.members.length > kind.taken + 1 && this.#observes(operation, after));
+      if (isObserved) moves.push({ take: kind, after });
     }
     return moves;
   }
 
   /** Whether the operation's result would differ in another state. */
-  #notices(operation: Op, state: State): boolean {
+  #observes(operation: Op, state: State): boolean {
     const then = this.#model.step(state, operation);
     if (then === undefined) return false;
     const now = this.#model.step(this.#search.state, operation);
@@ -196,8 +196,8 @@ class Search<State, Op> {
     const after = this.#model.step(state, operation);
     if (after === undefined || unnoticed === undefined) return after;
     const without = this.#model.step(unnoticed.before, operation);
-    const notices = without === undefined || this.#model.text(without) !== this.#model.text(after);
-    return notices ? after : undefined;
+    const observes = without === undefined || this.#model.text(without) !== this.#model.text(after);
+    return observes ? after : undefined;
   }
 
   /** Applies a move, unless the search has already visited the resulting state. */
@@ -253,7 +253,7 @@ class Search<State, Op> {
     return `${name}:${this.#model.text(state)}${before}`;
   }
 
-  #noteStuck(): void {
+  #recordStuck(): void {
     if (this.#search.ended <= this.#best) return;
     this.#best = this.#search.ended;
     this.#stuckAt = [];
@@ -308,17 +308,17 @@ function kindsOf<State, Op>(
  * head.
  */
 function listOf<Op>(history: readonly Timed<Op>[]): Entry<Op> {
-  const loose = { previous: undefined, next: undefined };
+  const unlinked = { previous: undefined, next: undefined };
   const entries: Entry<Op>[] = [];
   const sorted = [...history].sort((a, b) => a.invokedAt - b.invokedAt);
   sorted.forEach((timed, index) => {
-    const end = { index, at: timed.endedAt, timed, end: undefined, ...loose };
-    entries.push({ index, at: timed.invokedAt, timed, end, ...loose }, end);
+    const end = { index, at: timed.endedAt, timed, end: undefined, ...unlinked };
+    entries.push({ index, at: timed.invokedAt, timed, end, ...unlinked }, end);
   });
   // At equal times an invocation comes first: the two operations overlap.
   entries.sort((a, b) => a.at - b.at || Number(a.end === undefined) - Number(b.end === undefined));
   const timed = {} as Timed<Op>;
-  const head: Entry<Op> = { index: -1, at: 0, timed, end: undefined, ...loose };
+  const head: Entry<Op> = { index: -1, at: 0, timed, end: undefined, ...unlinked };
   let last = head;
   for (const entry of entries) {
     last.next = entry;

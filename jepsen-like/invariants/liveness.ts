@@ -27,8 +27,8 @@ function missingLeader(cluster: SimCluster): string | undefined {
   for (const node of cluster.nodes.values()) {
     const { running } = node;
     if (running === undefined) return `${node.id} does not run`;
-    const { leader: itsLeader, role } = running.driver.raftStatus();
-    if (itsLeader !== leader.id) return `${node.id} (${role}) does not follow ${leader.id}`;
+    const { leader: knownLeader, role } = running.driver.raftStatus();
+    if (knownLeader !== leader.id) return `${node.id} (${role}) does not follow ${leader.id}`;
     const { appliedIndex } = running.driver.state;
     const newest = cluster.control.newest.appliedIndex;
     if (appliedIndex !== newest) return `${node.id} has applied ${appliedIndex} of ${newest}`;
@@ -42,8 +42,8 @@ function missingNode(cluster: SimCluster): string | undefined {
     const record = nodes.get(id);
     if (record === undefined) return `${id} is not registered`;
     if (record.state !== "ACTIVE") return `${id} is ${record.state}`;
-    const mine = running?.driver.member?.incarnation;
-    if (record.incarnation !== mine) return `${id} is registered as an earlier process`;
+    const incarnation = running?.driver.member?.incarnation;
+    if (record.incarnation !== incarnation) return `${id} is registered as an earlier process`;
   }
   for (const { id, kind, endedAt } of operations.values()) {
     if (endedAt === undefined) return `operation ${id} (${kind}) is under way`;
@@ -97,11 +97,11 @@ function missingFollower(shard: Shard, { nodes, settings }: ControlState): strin
   const regions = new Set([...nodes.values()].filter(holdsItems).map(({ region }) => region));
   const regionsOf = (members: readonly { readonly node: string }[]) =>
     members.map(({ node }) => nodes.get(node as never)?.region ?? "");
-  const held = new Set(regionsOf(holdersOf(shard)));
+  const covered = new Set(regionsOf(holdersOf(shard)));
   for (const region of regions) {
-    if (!held.has(region)) return `nobody in ${region} follows shard ${shard.id}`;
+    if (!covered.has(region)) return `nobody in ${region} follows shard ${shard.id}`;
   }
-  const copied = regionsOf(shard.inSync);
-  const spare = regionsOf(followersOf(shard)).find((region) => copied.includes(region));
+  const inSyncRegions = regionsOf(shard.inSync);
+  const spare = regionsOf(followersOf(shard)).find((region) => inSyncRegions.includes(region));
   return spare && `shard ${shard.id} has a follower beside a copy in ${spare}`;
 }

@@ -22,13 +22,13 @@ function checkFreshness({ reads, changes }: LoadHistory): void {
       if (invalidatedAt < read.invokedAt) oldest = Math.max(oldest, row);
       if (changedAt <= read.endedAt) newest = Math.max(newest, row);
     }
-    demand(isSeen(read, oldest, newest), "I23", () => {
+    demand(isInRange(read, oldest, newest), "I23", () => {
       return `${textOf(read)}, where rows ${oldest} to ${newest} may be seen`;
     });
   }
 }
 
-function isSeen({ row }: LoadRead, oldest: number, newest: number): boolean {
+function isInRange({ row }: LoadRead, oldest: number, newest: number): boolean {
   if (row !== undefined) return row >= oldest && row <= newest;
   for (let empty = oldest; empty <= newest; empty++) if (isEmpty(empty)) return true;
   return false;
@@ -51,8 +51,8 @@ function checkSingleLoads({ reads, fills }: LoadHistory): void {
 }
 
 function textOf({ client, key, invokedAt, endedAt, status, row, lease }: LoadRead): string {
-  const what = row === undefined ? "" : ` row ${row}`;
-  const right = lease === undefined ? "" : ` lease ${lease}`;
+  const rowText = row === undefined ? "" : ` row ${row}`;
+  const leaseText = lease === undefined ? "" : ` lease ${lease}`;
   const times = `${invokedAt.toFixed(2)}–${endedAt.toFixed(2)}`;
-  return `c${client} ${times} ${key} was told ${status}${what}${right}`;
+  return `c${client} ${times} ${key} was told ${status}${rowText}${leaseText}`;
 }

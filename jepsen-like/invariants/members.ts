@@ -40,12 +40,12 @@ function isLost(add: Operation, read: Operation, { coldStarts, losses }: MemberF
   if (ending !== "ok" || answer === undefined || endedAt >= read.invokedAt) return false;
   if (!read.linearizable) return false;
   if (coldStarts.some((at) => at >= invokedAt && at <= read.endedAt)) return false;
-  const isGivenUp = losses?.some(
+  const isRecorded = losses?.some(
     (loss) =>
       isLossOf(loss, add) &&
       loss.keptThrough < answer.version &&
       loss.toEpoch > answer.epoch &&
       loss.toEpoch <= (read.answer?.epoch ?? 0),
   );
-  return isGivenUp !== true;
+  return isRecorded !== true;
 }

@@ -3,11 +3,11 @@
 // (invariant I23).
 
 import { type History, type Operation, operationText } from "../history.js";
-import { isKilled } from "./invalidations.js";
+import { isInvalidated } from "./invalidations.js";
 import { demand } from "./violation.js";
 
 /** A read that a near cache served without contacting a node. */
-export type NearAnswer = {
+export type NearHit = {
   readonly client: number;
   readonly namespace: string;
   readonly key: string;
@@ -26,19 +26,19 @@ export type NearFacts = {
 };
 
 /** Checks every near cache hit against the acknowledgements of the clients' writes. */
-export function checkNearAnswers(
-  answers: readonly NearAnswer[],
+export function checkNearHits(
+  hits: readonly NearHit[],
   history: History,
   { stalenessMs, shardOf }: NearFacts,
 ): void {
   const byItem = new Map<string, Operation[]>();
-  const killers: Operation[] = [];
+  const invalidations: Operation[] = [];
   const writes = new Map<string, Operation>();
   for (const operation of history.operations) {
     const { namespace, key, action, ending, insync } = operation;
     if ("value" in action) writes.set(`${namespace}/${action.value}`, operation);
     if (ending !== "ok" || action.f === "get") continue;
-    if (action.f === "invalidate" || action.f === "flush") killers.push(operation);
+    if (action.f === "invalidate" || action.f === "flush") invalidations.push(operation);
     else if (insync && operation.answer?.stored !== false) {
       const itemName = `${namespace}/${key}`;
       const existing = byItem.get(itemName);
@@ -46,7 +46,7 @@ export function checkNearAnswers(
       else existing.push(operation);
     }
   }
-  for (const answer of answers) {
+  for (const answer of hits) {
     const { namespace, key, version, value, at } = answer;
     const what = `${value} (v${version}) of ${namespace}/${key}`;
     const seen = `near-${answer.client} said ${what} at ${at.toFixed(2)}`;
@@ -54,17 +54,17 @@ export function checkNearAnswers(
       return change.endedAt < at - stalenessMs && sequenceOf(change) > version;
     });
     demand(changed === undefined, "I19", () => `${seen}, after ${operationText(changed as never)}`);
-    const nearAnswer = { value, version, sequence: version, shard: shardOf(key), epoch: 0 };
+    const result = { value, version, sequence: version, shard: shardOf(key), epoch: 0 };
     const write = writes.get(`${namespace}/${value}`);
-    for (const killer of killers) {
-      if (killer.namespace !== namespace) continue;
-      const { action } = killer;
+    for (const invalidation of invalidations) {
+      if (invalidation.namespace !== namespace) continue;
+      const { action } = invalidation;
       const isEverywhere = action.f === "invalidate" && action.everywhere === true;
-      if (killer.endedAt >= at - (isEverywhere ? 0 : stalenessMs)) continue;
+      if (invalidation.endedAt >= at - (isEverywhere ? 0 : stalenessMs)) continue;
       demand(
-        !isKilled(key, nearAnswer, write, killer),
+        !isInvalidated(key, result, write, invalidation),
         "I23",
-        () => `${seen}, after ${operationText(killer)}`,
+        () => `${seen}, after ${operationText(invalidation)}`,
       );
     }
   }

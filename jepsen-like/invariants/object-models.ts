@@ -32,7 +32,7 @@ export const registerModel: Model<RegisterState, KeyEvent> = {
       case "add":
         return conditional(event, { holds: state === absent, state, value: action.value });
       case "cas":
-        if (metOtherVersion(action, answer)) return state;
+        if (sawOtherVersion(action, answer)) return state;
         return conditional(event, { holds: state === action.from, state, value: action.value });
       case "delete":
       case "invalidate":
@@ -76,7 +76,7 @@ function isBlind({ action: { f } }: KeyEvent): boolean {
 }
 
 /** Whether the CAS may have found its expected value under a different version. */
-function metOtherVersion(
+function sawOtherVersion(
   { fromVersion }: Extract<Action, { f: "cas" }>,
   answer: Result | undefined,
 ): boolean {
@@ -104,8 +104,8 @@ const operationMsMax = 4000;
  * When the last attempt of an operation may still arrive. The response does not end other attempts,
  * only their deadline does, and that stops while they wait at a process that is paused.
  */
-export function lastAttemptAt({ invokedAt, endedAt, attempts }: Operation, stoodStillMs: number) {
-  return attempts > 1 ? invokedAt + operationMsMax + stoodStillMs : endedAt;
+export function lastAttemptAt({ invokedAt, endedAt, attempts }: Operation, pausedMs: number) {
+  return attempts > 1 ? invokedAt + operationMsMax + pausedMs : endedAt;
 }
 
 /** An effect on a key that no client's response shows; possible at any time from `since` on. */
@@ -118,22 +118,22 @@ export type Implied = { readonly action: Action; readonly since: number };
  * did.
  *
  * @param coldStarts when the key's shard started empty
- * @param stoodStillMs how long an attempt may have waited at a process that paused
+ * @param pausedMs how long an attempt may have waited at a process that paused
  */
 export function impliedBy(
   operations: readonly Operation[],
   coldStarts: readonly number[] = [],
-  stoodStillMs = 0,
+  pausedMs = 0,
 ): Implied[] {
   const implied: Implied[] = coldStarts.map((since) => ({ action: { f: "delete" }, since }));
   for (const operation of operations) {
     const { action, ending, invokedAt: since, attempts } = operation;
     if (ending === "fail" || action.f === "get") continue;
-    const until = lastAttemptAt(operation, stoodStillMs);
+    const until = lastAttemptAt(operation, pausedMs);
     const undone = coldStarts.some((at) => at > since && at < until);
     if (undone && attempts > 1) implied.push({ action, since });
     // This includes one of unknown outcome: both of its attempts may have arrived.
-    if (mayComeAgain(operation)) implied.push({ action, since });
+    if (mayRepeat(operation)) implied.push({ action, since });
   }
   return implied;
 }
@@ -145,7 +145,7 @@ export function impliedBy(
 export function timedEvents(
   operations: readonly Operation[],
   coldStarts: readonly number[] = [],
-  stoodStillMs = 0,
+  pausedMs = 0,
 ): Timed<KeyEvent>[] {
   const events: Timed<KeyEvent>[] = [];
   for (const operation of operations) {
@@ -153,7 +153,7 @@ export function timedEvents(
     if (ending === "fail" || (ending === "info" && action.f === "get")) continue;
     events.push({ operation, invokedAt, endedAt });
   }
-  for (const { action, since: invokedAt } of impliedBy(operations, coldStarts, stoodStillMs)) {
+  for (const { action, since: invokedAt } of impliedBy(operations, coldStarts, pausedMs)) {
     const operation: KeyEvent = { action, answer: undefined, ending: "info" };
     events.push({ operation, invokedAt, endedAt: Number.POSITIVE_INFINITY });
   }
@@ -161,6 +161,6 @@ export function timedEvents(
 }
 
 /** Whether a delete was or may have been sent twice, and so may take effect after its response. */
-export function mayComeAgain({ action, attempts, invokedAt, endedAt }: Operation): boolean {
+export function mayRepeat({ action, attempts, invokedAt, endedAt }: Operation): boolean {
   return action.f === "delete" && (attempts > 1 || endedAt - invokedAt > repeatedAfterMs);
 }

@@ -61,12 +61,12 @@ export class GroupChecker {
     const from = Math.max(a.status().purgedIndex, b.status().purgedIndex) + 1;
     let common = false;
     for (let i = Math.min(a.status().lastIndex, b.status().lastIndex); i >= from; i--) {
-      const mine = a.entryAt(logIndex(i));
-      const theirs = b.entryAt(logIndex(i));
-      if (mine === undefined || theirs === undefined) continue;
+      const entryA = a.entryAt(logIndex(i));
+      const entryB = b.entryAt(logIndex(i));
+      if (entryA === undefined || entryB === undefined) continue;
       // If logs are equal at an index, they are equal below it.
-      if (mine.term === theirs.term) common = true;
-      if (common) assert(sameEntry(mine, theirs), () => `I2: logs agree at and below ${i}`);
+      if (entryA.term === entryB.term) common = true;
+      if (common) assert(sameEntry(entryA, entryB), () => `I2: logs agree at and below ${i}`);
     }
   }
 
@@ -77,8 +77,8 @@ export class GroupChecker {
     this.#leaders.set(status.term, id);
     if (!isNew) return;
     // A leader of an old term, elected late, need not have what later terms committed.
-    const owed = this.#committedIn.findIndex((term) => term >= status.term);
-    const last = this.#base + (owed < 0 ? this.#committed.length : owed);
+    const required = this.#committedIn.findIndex((term) => term >= status.term);
+    const last = this.#base + (required < 0 ? this.#committed.length : required);
     countCheck("I3");
     assert(status.lastIndex >= last, () => `I3: ${id} leads with a short log`);
     for (let i = status.purgedIndex + 1; i <= last; i++) {

@@ -55,7 +55,7 @@ type ShardLedger = {
   readonly idSince: number;
   readonly records: Map<number, LedgerRecord>;
   /** Sequences of the valid records, ascending. */
-  standing: number[];
+  valid: number[];
   readonly epochs: EpochStart[];
   /** Epochs that began only after a later one: without a lease, but replicas may follow. */
   readonly lateEpochs: EpochStart[];
@@ -89,21 +89,21 @@ export class RecordLedger {
     ledger.records.set(sequence, entry);
     if (entry.lostAt !== 0) return;
     this.#claimIdentity(ledger, shard, entry);
-    const last = ledger.standing.at(-1) ?? 0;
+    const last = ledger.valid.at(-1) ?? 0;
     demand(sequence > last, "I9", () => `shard ${shard}: new record ${sequence} after ${last}`);
-    ledger.standing.push(sequence);
+    ledger.valid.push(sequence);
   }
 
   /** After a split, the valid records of the old shard are the history of the new one, too. */
   forked(shard: ShardLife, into: ShardLife): void {
     const { id, idSince } = lifeOf(into);
     if (this.#shards.get(id)?.some((one) => one.idSince === idSince)) return;
-    const { records, standing, epochs, lateEpochs, identities } = this.#of(shard);
-    const present = standing.flatMap((sequence) => records.get(sequence) ?? []);
+    const { records, valid, epochs, lateEpochs, identities } = this.#of(shard);
+    const present = valid.flatMap((sequence) => records.get(sequence) ?? []);
     this.#add(id, {
       idSince,
       records: new Map(present.map((record) => [record.sequence, { ...record }])),
-      standing: [...standing],
+      valid: [...valid],
       epochs: [...epochs],
       lateEpochs: [...lateEpochs],
       identities: new Map(identities),
@@ -121,17 +121,17 @@ export class RecordLedger {
     }
     const bounds = boundsOf([...ledger.epochs, ...ledger.lateEpochs], start);
     ledger.epochs.push(start);
-    ledger.standing = [];
+    ledger.valid = [];
     const revived: LedgerRecord[] = [];
     for (const record of ledger.records.values()) {
       const born = ordinalOf(record.sequence as never);
       if (born >= ordinal) continue;
       if (record.sequence > (bounds.get(born) ?? 0)) {
         if (record.lostAt === 0)
-          giveUp(ledger, record, start, this.#epochOf(ledger, record.sequence));
+          discard(ledger, record, start, this.#epochOf(ledger, record.sequence));
         continue;
       }
-      ledger.standing.push(record.sequence);
+      ledger.valid.push(record.sequence);
       if (record.lostAt !== 0) revived.push(record);
     }
     // An intermediate epoch discarded these records, but ended before this replica rolled them
@@ -140,7 +140,7 @@ export class RecordLedger {
       record.lostAt = 0;
       this.#claimIdentity(ledger, shard, record);
     }
-    ledger.standing.sort((a, b) => a - b);
+    ledger.valid.sort((a, b) => a - b);
   }
 
   /** Records that a node acknowledged a record. */
@@ -176,12 +176,12 @@ export class RecordLedger {
   checkLosses(losses: readonly LossRecord[]): void {
     const all = [...this.#shards].flatMap(([id, lives]) => lives.map((one) => [id, one] as const));
     for (const [shard, ledger] of all) {
-      const ours = losses.filter((loss) => this.#at(loss.shard, loss.toEpoch) === ledger);
-      for (const loss of ours) checkKept(ledger, loss);
+      const relevant = losses.filter((loss) => this.#at(loss.shard, loss.toEpoch) === ledger);
+      for (const loss of relevant) checkKept(ledger, loss);
       for (const record of ledger.records.values()) {
         if (record.lostAt === 0 || record.acked === "no") continue;
         const born = this.#epochOf(ledger, record.sequence);
-        const explained = ours.some(
+        const explained = relevant.some(
           (loss) =>
             loss.keptThrough < record.sequence &&
             loss.fromEpoch >= born &&
@@ -221,7 +221,7 @@ export class RecordLedger {
 
   #of(life: ShardLife): ShardLedger {
     const { id, idSince } = lifeOf(life);
-    const empty = { standing: [], epochs: [], lateEpochs: [] };
+    const empty = { valid: [], epochs: [], lateEpochs: [] };
     return (
       this.#shards.get(id)?.find((one) => one.idSince === idSince) ??
       this.#add(id, { idSince, records: new Map(), identities: new Map(), ...empty })
@@ -265,7 +265,7 @@ function discardedEpoch({ beginning, coldAt, staleAt = 0 }: EpochStart, born: nu
   return beginning === "cold" || coldAt > born || staleAt > born;
 }
 
-function giveUp(ledger: ShardLedger, record: LedgerRecord, start: EpochStart, born: number): void {
+function discard(ledger: ShardLedger, record: LedgerRecord, start: EpochStart, born: number): void {
   const { shard, epoch, inherited } = start;
   record.lostAt = epoch;
   if (record.identity !== "") ledger.identities.delete(record.identity);

@@ -10,7 +10,7 @@ import { demand } from "./violation.js";
 /** The shards that a process served when it was last checked, with their epochs. */
 type ServedEpochs = Map<ShardId, number>;
 
-export class ServingWatch {
+export class ServingChecker {
   readonly #nodes: ReadonlyMap<NodeId, SimNode>;
   readonly #served = new WeakMap<RunningNode, ServedEpochs>();
   #lapses = 0;
@@ -45,7 +45,7 @@ export class ServingWatch {
       }
       if (before === epoch) continue;
       epochs.set(replica.shard, epoch);
-      this.#checkAlone(running, replica);
+      this.#checkExclusive(running, replica);
       this.onBegin(replica.shard, epoch);
     }
   }
@@ -55,7 +55,7 @@ export class ServingWatch {
     if (stillPrimary) this.#lapses++;
   }
 
-  #checkAlone(running: RunningNode, { record }: ShardDriver): void {
+  #checkExclusive(running: RunningNode, { record }: ShardDriver): void {
     if (record === undefined) return;
     const { lo, hi } = record.slots;
     const others = [...this.#nodes.values()].flatMap((node) => node.processes());

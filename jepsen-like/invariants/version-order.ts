@@ -71,11 +71,11 @@ function effectOf(operation: Operation): Effect | undefined {
       return { operation, sequence: answer.version, isWrite: false };
     case "set":
     case "increment":
-      return repeatable(operation, answer.version);
+      return writeEffect(operation, answer.version);
     case "add":
     case "cas":
       if (answer.stored !== true) return undefined;
-      return repeatable(operation, answer.version);
+      return writeEffect(operation, answer.version);
     case "delete":
       return { operation, sequence: answer.sequence, isWrite: true };
     case "invalidate":
@@ -85,6 +85,6 @@ function effectOf(operation: Operation): Effect | undefined {
 }
 
 /** The version of a write is in its record, even if a retry only found the outcome. */
-function repeatable(operation: Operation, version: number): Effect {
+function writeEffect(operation: Operation, version: number): Effect {
   return { operation, sequence: version, isWrite: true };
 }

@@ -152,7 +152,7 @@ export const controlPlaneMutants: readonly Mutant[] = [
     name: "short-absence-takes-the-vote",
     rule: "§3 R11 a briefly unavailable voter is not replaced",
     at: "short-absence-keeps-the-vote",
-    change: valued("away"),
+    change: valued("absent"),
     scenarios: ["votes-of-the-gone"],
     seedsMax: 5,
   },

@@ -161,8 +161,8 @@ const failover: readonly Mutant[] = [
     rule: "§6.2 the replica with the highest sequence is promoted",
     at: "longest-copy-follows",
     change: replaced(
-      "b.answer.position - a.answer.position",
-      "a.answer.position - b.answer.position",
+      "b.report.position - a.report.position",
+      "a.report.position - b.report.position",
     ),
     scenarios: ["failover-longest-copy"],
     seedsMax: 5,

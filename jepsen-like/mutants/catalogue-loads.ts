@@ -111,7 +111,7 @@ export const loadMutants: readonly Mutant[] = [
     name: "permits-lent-twice",
     rule: "PROTOCOL §C5 a permit is granted to one node at a time",
     at: "lent-permits-are-gone",
-    change: valued("room"),
+    change: valued("capacity"),
     test: "test/control/origin/permit-ledger.test.ts",
   },
   {

@@ -72,7 +72,7 @@ export const nearMutants: readonly Mutant[] = [
     name: "overtaken-by-tag-kept",
     rule: "ADR 14 an invalidation that overtakes a reply wins, also by tag",
     at: "near-item-dates-from-read",
-    change: replaced("moment", "this.#logicalTime"),
+    change: replaced("since", "this.#logicalTime"),
     scenarios: ["near-overtaken-by-tag"],
     seedsMax: 3,
   },

@@ -45,7 +45,7 @@ export const replicaReadMutants: readonly Mutant[] = [
     name: "age-by-one-clock",
     rule: "§13 staleness is measured on both the monotonic and the wall clock",
     at: "age-by-both-clocks",
-    change: valued("present.now - requestedAt.now"),
+    change: valued("current.now - requestedAt.now"),
     scenarios: ["bounded-read-asleep"],
     seedsMax: 3,
   },

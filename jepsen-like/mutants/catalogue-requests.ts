@@ -71,7 +71,7 @@ export const requestMutants: readonly Mutant[] = [
     name: "computed-key-not-tracked",
     rule: "§16 every key that a script reads is tracked",
     at: "tracking-follows-execution",
-    change: valued("one.isRead && keeps.has(name)"),
+    change: valued("one.isRead && unread.has(name)"),
     scenarios: ["redis-clients:none"],
     seedsMax: 6,
   },

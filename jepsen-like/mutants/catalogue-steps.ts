@@ -54,7 +54,7 @@ export const stepMutants: readonly Mutant[] = [
     name: "step-reveals-unacked",
     rule: "§16 an operation's reply waits until the records that it read are acknowledged",
     at: "step-waits-for-what-it-read",
-    change: replaced("evaluation.step?.reveals ?? 0", "0"),
+    change: replaced("evaluation.step?.dependsOn ?? 0", "0"),
     scenarios: ["step-reads-unacked"],
     seedsMax: 3,
   },
@@ -77,7 +77,7 @@ export const stepMutants: readonly Mutant[] = [
     name: "gone-caller-takes",
     rule: "§16 a disconnected caller consumes nothing",
     at: "who-left-takes-nothing",
-    change: replaced("hasLeft(one)", "false"),
+    change: replaced("isDisconnected(waiter)", "false"),
     test: "test/driver/shard/shard-waits.test.ts",
   },
   {

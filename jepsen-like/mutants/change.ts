@@ -63,7 +63,7 @@ type Edit = { readonly start: number; readonly end: number; readonly text: strin
  * The whole source with one change at a marked node.
  * @throws {Error} unless the change matches exactly one location in the node
  */
-export function changed(source: ts.SourceFile, node: ts.Node, change: Change): string {
+export function applyChange(source: ts.SourceFile, node: ts.Node, change: Change): string {
   const { start, end, text } = editOf(source, node, change);
   return source.text.slice(0, start) + text + source.text.slice(end);
 }
@@ -81,8 +81,8 @@ function editOf(source: ts.SourceFile, node: ts.Node, change: Change): Edit {
       if (operands.length !== change.of) {
         throw new Error(`there are ${operands.length} operands, not ${change.of}`);
       }
-      const gone = new Set(change.operands.map((at) => operands[at - 1]));
-      return put(chain, withoutOperands(source, chain, gone) ?? "true");
+      const removed = new Set(change.operands.map((at) => operands[at - 1]));
+      return put(chain, withoutOperands(source, chain, removed) ?? "true");
     }
     case "arm": {
       const choice = onlyOne(outermost(headOf(node), ts.isConditionalExpression), "a ? b : c");
@@ -174,23 +174,23 @@ function onlyOne<N>(matches: readonly N[], what: string): N {
 }
 
 function operandsOf(node: ts.Expression): ts.Expression[] {
-  const bare = ts.isParenthesizedExpression(node) ? node.expression : node;
-  if (!isChain(bare)) return [node];
-  return [...operandsOf(bare.left), ...operandsOf(bare.right)];
+  const inner = ts.isParenthesizedExpression(node) ? node.expression : node;
+  if (!isChain(inner)) return [node];
+  return [...operandsOf(inner.left), ...operandsOf(inner.right)];
 }
 
 /** The text of a chain without some operands; undefined when none is left. */
 function withoutOperands(
   source: ts.SourceFile,
   node: ts.Expression,
-  gone: ReadonlySet<ts.Expression | undefined>,
+  removed: ReadonlySet<ts.Expression | undefined>,
 ): string | undefined {
-  if (gone.has(node)) return undefined;
-  const bare = ts.isParenthesizedExpression(node) ? node.expression : node;
-  if (!isChain(bare)) return node.getText(source);
-  const left = withoutOperands(source, bare.left, gone);
-  const right = withoutOperands(source, bare.right, gone);
+  if (removed.has(node)) return undefined;
+  const inner = ts.isParenthesizedExpression(node) ? node.expression : node;
+  if (!isChain(inner)) return node.getText(source);
+  const left = withoutOperands(source, inner.left, removed);
+  const right = withoutOperands(source, inner.right, removed);
   if (left === undefined || right === undefined) return left ?? right;
-  const text = `${left} ${bare.operatorToken.getText(source)} ${right}`;
-  return bare === node ? text : `(${text})`;
+  const text = `${left} ${inner.operatorToken.getText(source)} ${right}`;
+  return inner === node ? text : `(${text})`;
 }

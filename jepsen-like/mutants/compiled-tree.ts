@@ -50,13 +50,13 @@ export class CompiledTree {
     for (const each of this.#files) {
       const target = join(copy, each);
       mkdirSync(dirname(target), { recursive: true });
-      if (each === file) writeFileSync(target, erased(text));
+      if (each === file) writeFileSync(target, stripTypes(text));
       else linkSync(join(this.original, each), target);
     }
     return copy;
   }
 
-  forget(copy: string): void {
+  remove(copy: string): void {
     rmSync(copy, { recursive: true, force: true });
   }
 
@@ -72,7 +72,7 @@ export class CompiledTree {
     mkdirSync(dirname(target), { recursive: true });
     const text = file.startsWith("src/gen/")
       ? readFileSync(join(root, file), "utf8")
-      : erased(readFileSync(join(root, file.replace(/\.js$/, ".ts")), "utf8"));
+      : stripTypes(readFileSync(join(root, file.replace(/\.js$/, ".ts")), "utf8"));
     writeFileSync(target, text);
     for (const [, imported = ""] of text.matchAll(/\bfrom "(\.[^"]+)"/g)) {
       this.#compile(join(dirname(file), imported));
@@ -80,7 +80,7 @@ export class CompiledTree {
   }
 }
 
-function erased(program: string): string {
+function stripTypes(program: string): string {
   const tsconfigRaw = { compilerOptions: { verbatimModuleSyntax: true } };
   return transformSync(program, { loader: "ts", target: "node20", tsconfigRaw }).code;
 }

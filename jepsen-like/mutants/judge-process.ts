@@ -2,7 +2,7 @@
 // the verdict to standard output.
 
 import { readFileSync, writeFileSync } from "node:fs";
-import { judge, type Trial } from "./judge.js";
+import { runTrials, type Trial } from "./judge.js";
 
 const trials = JSON.parse(readFileSync(0, "utf8")) as readonly Trial[];
-writeFileSync(1, JSON.stringify(await judge(trials)));
+writeFileSync(1, JSON.stringify(await runTrials(trials)));

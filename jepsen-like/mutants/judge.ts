@@ -23,19 +23,19 @@ export type Verdict = {
 const faultsMs = 9000;
 
 /** Runs trials until a checker or an assertion stops one. */
-export async function judge(trials: readonly Trial[]): Promise<Verdict> {
-  const voids: string[] = [];
+export async function runTrials(trials: readonly Trial[]): Promise<Verdict> {
+  const inconclusive: string[] = [];
   for (const [index, trial] of trials.entries()) {
     const { failure } = await run(trial);
     if (failure === undefined) continue;
     const by = killedBy(failure);
-    if (by === undefined) voids.push(`${trial.scenario} ${trial.seed}: ${failure.message}`);
+    if (by === undefined) inconclusive.push(`${trial.scenario} ${trial.seed}: ${failure.message}`);
     else {
       const { message } = failure;
-      return { runs: index + 1, killer: { ...trial, by, message }, void: voids };
+      return { runs: index + 1, killer: { ...trial, by, message }, void: inconclusive };
     }
   }
-  return { runs: trials.length, killer: undefined, void: voids };
+  return { runs: trials.length, killer: undefined, void: inconclusive };
 }
 
 function run({ scenario, seed }: Trial): SeedReport | Promise<SeedReport> {

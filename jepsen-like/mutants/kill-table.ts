@@ -1,10 +1,10 @@
 // Formats the results of mutation testing as a table or as JSON.
 
 import Table from "cli-table3";
-import type { Killed, MutantsReport } from "./run-mutants.js";
+import type { MutantResult, MutantsReport } from "./run-mutants.js";
 
 export function mutantsJson({ mutants }: MutantsReport): {
-  readonly mutants: readonly Pick<Killed, "name" | "killed" | "seeds" | "by">[];
+  readonly mutants: readonly Pick<MutantResult, "name" | "killed" | "seeds" | "by">[];
 } {
   return {
     mutants: mutants.map(({ name, killed, seeds, by, ...rest }) => {

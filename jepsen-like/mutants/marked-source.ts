@@ -5,7 +5,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import ts from "typescript";
-import { changed } from "./change.js";
+import { applyChange } from "./change.js";
 import { markerNames, markersOf } from "./markers.js";
 import type { Mutant } from "./mutant.js";
 
@@ -52,7 +52,7 @@ export class MarkedSource {
     const marker = markersOf(source).find((one) => one.name === at);
     if (marker === undefined) throw new Error(`mutant ${name}: nothing stands below ⚑ ${at}`);
     try {
-      return { path, text: changed(source, marker.node, change) };
+      return { path, text: applyChange(source, marker.node, change) };
     } catch (error) {
       throw new Error(`mutant ${name} at ⚑ ${at}: ${(error as Error).message}`);
     }

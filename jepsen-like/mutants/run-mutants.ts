@@ -11,7 +11,7 @@ import { directedSeeds, type Mutant, type ScenarioMutant, swarm } from "./mutant
 import type { FailedTest, TestRun } from "./test-judge.js";
 
 /** The result of one mutant. */
-export type Killed = {
+export type MutantResult = {
   readonly name: string;
   readonly rule: string;
   readonly killed: boolean;
@@ -33,7 +33,7 @@ export type MutantOptions = {
 };
 
 export type MutantsReport = {
-  readonly mutants: readonly Killed[];
+  readonly mutants: readonly MutantResult[];
   /** Failures of the unmodified program; normally empty. */
   readonly baseline: readonly string[];
 };
@@ -42,18 +42,19 @@ export type MutantsReport = {
 const wallLimitMs = 300_000;
 
 /**
- * Runs the mutation tests; `receive` is called for every mutant as it ends, in no particular order.
+ * Runs the mutation tests; `onResult` is called for every mutant as it ends, in no particular
+ * order.
  * @throws {Error} when a mutant does not fit its marker
  */
 export async function runMutants(
   { mutants, workers = availableParallelism() }: MutantOptions,
-  receive: (killed: Killed) => void = () => undefined,
+  onResult: (killed: MutantResult) => void = () => undefined,
 ): Promise<MutantsReport> {
   const source = new MarkedSource();
   const tree = new CompiledTree();
   try {
     const mutated = mutants.map((mutant) => ({ mutant, file: source.mutated(mutant) }));
-    const killed = new Map<string, Killed>();
+    const killed = new Map<string, MutantResult>();
     await inParallel(mutated, workers, async ({ mutant, file }) => {
       const startedAt = performance.now();
       const outcome = await ("test" in mutant
@@ -62,7 +63,7 @@ export async function runMutants(
       const milliseconds = Math.round(performance.now() - startedAt);
       const result = { name: mutant.name, rule: mutant.rule, ...outcome, milliseconds };
       killed.set(mutant.name, result);
-      receive(result);
+      onResult(result);
     });
     const inOrder = mutants.flatMap(({ name }) => killed.get(name) ?? []);
     const baseline = await runBaseline(tree.original, mutants, inOrder, workers);
@@ -77,14 +78,18 @@ export function isClean({ mutants, baseline }: MutantsReport): boolean {
   return baseline.length === 0 && mutants.every(({ killed }) => killed);
 }
 
-type Fate = Omit<Killed, "name" | "rule" | "milliseconds">;
+type Outcome = Omit<MutantResult, "name" | "rule" | "milliseconds">;
 
 const noVerdict = { killed: false, seeds: 0, by: "", where: "" };
 
-async function kill(mutant: ScenarioMutant, file: MutatedFile, tree: CompiledTree): Promise<Fate> {
+async function kill(
+  mutant: ScenarioMutant,
+  file: MutatedFile,
+  tree: CompiledTree,
+): Promise<Outcome> {
   const copy = tree.mutated(file);
   const verdict = await runTrialsIn(copy, trialsOf(mutant));
-  tree.forget(copy);
+  tree.remove(copy);
   if (typeof verdict === "string") return { ...noVerdict, message: verdict };
   const { runs: seeds, killer } = verdict;
   return {
@@ -97,7 +102,7 @@ async function kill(mutant: ScenarioMutant, file: MutatedFile, tree: CompiledTre
 }
 
 /** A program that merely crashes proves nothing: an assertion of the test must fail. */
-async function killByTest(test: string, file: MutatedFile): Promise<Fate> {
+async function killByTest(test: string, file: MutatedFile): Promise<Outcome> {
   const failed = await runTests({ tests: [test], file });
   if (typeof failed === "string") return { ...noVerdict, message: failed };
   const killer = failed.find(({ by }) => by === "AssertionError");
@@ -110,7 +115,7 @@ async function killByTest(test: string, file: MutatedFile): Promise<Fate> {
 async function runBaseline(
   tree: string,
   mutants: readonly Mutant[],
-  killed: readonly Killed[],
+  killed: readonly MutantResult[],
   workers: number,
 ): Promise<string[]> {
   const names = new Set(mutants.flatMap((one) => ("test" in one ? [] : one.scenarios)));
@@ -160,16 +165,16 @@ function seedsOf(scenario: string, count: number): Trial[] {
 
 /** Runs trials in a separate process. Returns an error message if there is no verdict. */
 function runTrialsIn(tree: string, trials: readonly Trial[]): Promise<Verdict | string> {
-  return ask([join(tree, judgeProgram)], trials);
+  return runChild([join(tree, judgeProgram)], trials);
 }
 
 /** Runs unit tests in a separate process. Returns an error message if there is no verdict. */
 function runTests(run: TestRun): Promise<readonly FailedTest[] | string> {
-  return ask(["--import", "tsx", join(root, "jepsen-like/mutants/test-judge.ts")], run);
+  return runChild(["--import", "tsx", join(root, "jepsen-like/mutants/test-judge.ts")], run);
 }
 
 /** Runs a Node.js program with this input and returns its output. */
-function ask<Reply>(program: readonly string[], request: unknown): Promise<Reply | string> {
+function runChild<Reply>(program: readonly string[], request: unknown): Promise<Reply | string> {
   const child = spawn(process.execPath, program, { cwd: root, stdio: ["pipe", "pipe", "pipe"] });
   let output = "";
   let errors = "";

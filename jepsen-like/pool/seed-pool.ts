@@ -47,16 +47,16 @@ const aheadMax = 64;
  * Runs seeds of a scenario on all cores.
  * @param options `seeds` is consumed lazily as workers become free, so a generator may end the run
  * at any time
- * @param receive is called once for every seed, in the order of `seeds`, regardless of completion
+ * @param onReport is called once for every seed, in the order of `seeds`, regardless of completion
  * order
  * @throws when a process cannot be started
  */
 export function runSeeds(
   options: PoolOptions & { readonly scenario: string; readonly seeds: Iterable<number> },
-  receive: (report: FinishedJob) => void,
+  onReport: (report: FinishedJob) => void,
 ): Promise<void> {
   const { scenario, seeds } = options;
-  return runJobs(jobsOf(scenario, seeds), options, receive);
+  return runJobs(jobsOf(scenario, seeds), options, onReport);
 }
 
 function* jobsOf(scenario: string, seeds: Iterable<number>): Generator<SeedJob> {
@@ -67,10 +67,10 @@ function* jobsOf(scenario: string, seeds: Iterable<number>): Generator<SeedJob> 
 export async function runJobs(
   jobs: Iterable<SeedJob>,
   options: PoolOptions,
-  receive: (report: FinishedJob) => void,
+  onReport: (report: FinishedJob) => void,
 ): Promise<void> {
   const { workers = availableParallelism(), seedMsMax = seedMsMaxDefault } = options;
-  const queue = new OrderedQueue(jobs, receive);
+  const queue = new OrderedQueue(jobs, onReport);
   const running = Array.from({ length: workers }, () => work(queue, seedMsMax));
   try {
     await Promise.all(running);
@@ -87,12 +87,12 @@ async function work(queue: OrderedQueue, seedMsMax: number): Promise<void> {
   try {
     for (let next = await queue.next(); next !== undefined; next = await queue.next()) {
       child ??= await start();
-      const heard = await ask(child, next.job, seedMsMax);
-      if (typeof heard === "string") {
+      const result = await sendJob(child, next.job, seedMsMax);
+      if (typeof result === "string") {
         child.kill("SIGKILL");
         child = undefined;
       }
-      queue.finish(next.index, typeof heard === "string" ? ended(next.job, heard) : heard);
+      queue.finish(next.index, typeof result === "string" ? crashReport(next.job, result) : result);
     }
   } finally {
     child?.kill("SIGKILL");
@@ -106,23 +106,27 @@ async function start(): Promise<ChildProcess> {
     // Standard output belongs to the caller of the pool.
     stdio: ["ignore", "ignore", "inherit", "ipc"],
   });
-  const heard = await answer(child, startMsMax);
-  if (typeof heard === "string" && heard !== "ready") {
+  const result = await nextMessage(child, startMsMax);
+  if (typeof result === "string" && result !== "ready") {
     child.kill("SIGKILL");
-    throw new Error(`a process of the pool could not be started: ${heard}`);
+    throw new Error(`a process of the pool could not be started: ${result}`);
   }
   return child;
 }
 
-function ask(child: ChildProcess, job: SeedJob, seedMsMax: number): Promise<FinishedJob | string> {
-  const heard = answer(child, seedMsMax);
+function sendJob(
+  child: ChildProcess,
+  job: SeedJob,
+  seedMsMax: number,
+): Promise<FinishedJob | string> {
+  const result = nextMessage(child, seedMsMax);
   // If the process has died, its exit event reports that.
   child.send(job, () => undefined);
-  return heard;
+  return result;
 }
 
 /** The next message of a process, or the reason why there will be none. */
-function answer(child: ChildProcess, msMax: number): Promise<FinishedJob | string> {
+function nextMessage(child: ChildProcess, msMax: number): Promise<FinishedJob | string> {
   return new Promise((resolve) => {
     // Count the timeout in ticks, so that a pause of the entire run uses up at most one.
     let partsLeft = deadlineParts;
@@ -134,10 +138,10 @@ function answer(child: ChildProcess, msMax: number): Promise<FinishedJob | strin
       finish(`the process died (${signal ?? `exit code ${code}`})`);
     };
     const onError = (error: Error): void => finish(`the process failed: ${error.message}`);
-    const finish = (heard: FinishedJob | string): void => {
+    const finish = (result: FinishedJob | string): void => {
       clearInterval(timeout);
       child.off("message", onMessage).off("exit", onExit).off("error", onError);
-      resolve(heard);
+      resolve(result);
     };
     child.once("message", onMessage).once("exit", onExit).once("error", onError);
     if (child.exitCode !== null || child.signalCode !== null) {
@@ -147,10 +151,10 @@ function answer(child: ChildProcess, msMax: number): Promise<FinishedJob | strin
 }
 
 /** The report of a seed whose process ended too early. */
-function ended(job: SeedJob, why: string): FinishedJob {
+function crashReport(job: SeedJob, reason: string): FinishedJob {
   return {
     seed: "plan" in job ? job.plan.seed : job.seed,
-    failure: { by: "process", message: why },
+    failure: { by: "process", message: reason },
     traceHash: "",
     virtualMs: 0,
     steps: 0,
@@ -166,25 +170,25 @@ function ended(job: SeedJob, why: string): FinishedJob {
 /** Hands out jobs in order, and passes on their results in the same order. */
 class OrderedQueue {
   readonly #jobs: Iterator<SeedJob>;
-  readonly #receive: (report: FinishedJob) => void;
+  readonly #onReport: (report: FinishedJob) => void;
   /** Results that wait for earlier ones, by position. */
   readonly #early = new Map<number, FinishedJob>();
   readonly #waiting = new RingBuffer<() => void>();
   #taken = 0;
-  #heard = 0;
-  #over = false;
+  #delivered = 0;
+  #closed = false;
 
-  constructor(jobs: Iterable<SeedJob>, receive: (report: FinishedJob) => void) {
+  constructor(jobs: Iterable<SeedJob>, onReport: (report: FinishedJob) => void) {
     this.#jobs = jobs[Symbol.iterator]();
-    this.#receive = receive;
+    this.#onReport = onReport;
   }
 
   /** The next job, once no other is too far behind; undefined when there is none. */
   async next(): Promise<{ readonly index: number; readonly job: SeedJob } | undefined> {
-    while (!this.#over && this.#taken >= this.#heard + aheadMax) {
+    while (!this.#closed && this.#taken >= this.#delivered + aheadMax) {
       await new Promise<void>((resolve) => this.#waiting.push(resolve));
     }
-    if (this.#over) return undefined;
+    if (this.#closed) return undefined;
     const { done, value } = this.#jobs.next();
     if (done === true) {
       this.close();
@@ -197,17 +201,17 @@ class OrderedQueue {
   finish(index: number, report: FinishedJob): void {
     this.#early.set(index, report);
     for (;;) {
-      const next = this.#early.get(this.#heard);
+      const next = this.#early.get(this.#delivered);
       if (next === undefined) break;
-      this.#early.delete(this.#heard++);
-      this.#receive(next);
+      this.#early.delete(this.#delivered++);
+      this.#onReport(next);
     }
     this.#wakeAll();
   }
 
   /** Hands out no more jobs. */
   close(): void {
-    this.#over = true;
+    this.#closed = true;
     this.#wakeAll();
   }
 

@@ -17,8 +17,8 @@ export function sizeOf(value: string): number {
   return Number(/\*(\d+)$/.exec(value)?.[1] ?? value.length);
 }
 
-export function expand(word: string | number): string {
-  return typeof word === "number" ? String(word) : labelOf(word).padEnd(sizeOf(word), padding);
+export function expand(arg: string | number): string {
+  return typeof arg === "number" ? String(arg) : labelOf(arg).padEnd(sizeOf(arg), padding);
 }
 
 export function abbreviate(reply: Reply): Reply {

@@ -8,7 +8,7 @@ import type { EpochEvent, FaultEvent, RunEvent, ServingEvent } from "../run-even
 import { aftermathMs, type Gap, gapsOf } from "../scenarios/availability.js";
 import { type Quantiles, quantilesOf } from "../scenarios/live/availability.js";
 
-export type ShownRun = {
+export type ReportInput = {
   readonly title: string;
   readonly history: History;
   readonly events: readonly RunEvent[];
@@ -22,7 +22,7 @@ export type ShownRun = {
 };
 
 /** An operation as a bar. */
-export type ShownOperation = {
+export type TimelineBar = {
   readonly id: number;
   readonly at: number;
   /** Null if it is unknown when or whether it took effect. */
@@ -40,7 +40,7 @@ export type RunData = {
     readonly id: number;
     readonly keys: readonly {
       readonly name: string;
-      readonly operations: readonly ShownOperation[];
+      readonly operations: readonly TimelineBar[];
     }[];
   }[];
   readonly faults: readonly FaultEvent[];
@@ -51,7 +51,7 @@ export type RunData = {
   readonly illegalAt: number | null;
 };
 
-export function runData({ history, events, failures }: ShownRun): RunData {
+export function runData({ history, events, failures }: ReportInput): RunData {
   const { operations } = history;
   const times = [
     ...operations.flatMap(({ invokedAt, endedAt }) => [invokedAt, endedAt]),
@@ -84,7 +84,7 @@ function namedIn(message: string): number[] {
  */
 function illegalPoint(
   operations: readonly Operation[],
-  failures: ShownRun["failures"],
+  failures: ReportInput["failures"],
 ): number | null {
   const points = failures.flatMap(({ by, message, at }) => {
     const ends = namedIn(message).flatMap((id) => {
@@ -104,16 +104,16 @@ function shardsOf(
   operations: readonly Operation[],
   epochs: readonly EpochEvent[],
 ): RunData["shards"] {
-  const shards = new Map<number, Map<string, ShownOperation[]>>();
+  const shards = new Map<number, Map<string, TimelineBar[]>>();
   for (const { shard } of epochs) shards.set(shard, new Map());
   for (const operation of operations) {
     const id = shardOf(operation, epochs);
-    const keys = shards.get(id) ?? new Map<string, ShownOperation[]>();
+    const keys = shards.get(id) ?? new Map<string, TimelineBar[]>();
     shards.set(id, keys);
     const name = `${operation.namespace}/${operation.key}`;
     const shown = keys.get(name) ?? [];
     keys.set(name, shown);
-    shown.push(shownOperation(operation));
+    shown.push(timelineBar(operation));
   }
   return (
     [...shards]
@@ -137,7 +137,7 @@ function shardOf({ answer, key }: Operation, epochs: readonly EpochEvent[]): num
   return epochs.find(({ slots: [lo, hi] }) => lo <= slot && slot <= hi)?.shard ?? -1;
 }
 
-function shownOperation(operation: Operation): ShownOperation {
+function timelineBar(operation: Operation): TimelineBar {
   const { id, invokedAt, endedAt, ending } = operation;
   const until = Number.isFinite(endedAt) ? endedAt : null;
   return { id, at: invokedAt, until, ending, text: operationText(operation) };
@@ -154,7 +154,7 @@ export type FaultAvailability = {
 };
 
 /** How long shards were not served, by fault and over the whole run. */
-export function availabilityOfRun({ history, events }: ShownRun): {
+export function availabilityOfRun({ history, events }: ReportInput): {
   readonly faults: readonly FaultAvailability[];
   readonly failovers: Quantiles | undefined;
 } {
@@ -165,14 +165,14 @@ export function availabilityOfRun({ history, events }: ShownRun): {
     quantilesOf(some.filter(({ isFailover }) => isFailover).map(({ ms }) => ms));
   const names = [...new Set(spans.map(({ name }) => name))].sort();
   const faults = names.map((name) => {
-    const ours = spans.filter((span) => span.name === name);
+    const matching = spans.filter((span) => span.name === name);
     const hit = gaps.filter(({ from }) =>
-      ours.some(({ at, until }) => {
+      matching.some(({ at, until }) => {
         return from >= at && from <= (until ?? Number.POSITIVE_INFINITY) + aftermathMs;
       }),
     );
     const longestGapMs = Math.round(hit.reduce((most, { ms }) => Math.max(most, ms), 0));
-    return { name, times: ours.length, longestGapMs, failovers: failovers(hit) };
+    return { name, times: matching.length, longestGapMs, failovers: failovers(hit) };
   });
   return { faults, failovers: failovers(gaps) };
 }
@@ -189,10 +189,13 @@ function shardGaps(operations: readonly Operation[], epochs: readonly EpochEvent
     else previous.push(operation);
   }
   shards.delete(-1);
-  const begun = new Set(
+  const failoverEpochs = new Set(
     epochs.flatMap(({ how, shard, epoch }) => (how === "failover" ? [`${shard} ${epoch}`] : [])),
   );
-  return [...shards].flatMap(([id, ours]) =>
-    gapsOf(ours).map((gap) => ({ ...gap, isFailover: begun.has(`${id} ${gap.epoch}`) })),
+  return [...shards].flatMap(([id, matching]) =>
+    gapsOf(matching).map((gap) => ({
+      ...gap,
+      isFailover: failoverEpochs.has(`${id} ${gap.epoch}`),
+    })),
   );
 }

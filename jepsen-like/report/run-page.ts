@@ -1,9 +1,9 @@
 // The HTML report of one run: its failures, its timeline, and how long shards were unavailable.
 
 import { escapeHtml, pageText, tableHtml } from "./page.js";
-import { availabilityOfRun, runData, type ShownRun } from "./run-data.js";
+import { availabilityOfRun, type ReportInput, runData } from "./run-data.js";
 
-export function runPage(run: ShownRun): string {
+export function runPage(run: ReportInput): string {
   const data = runData(run);
   const main = [
     failuresHtml(run),
@@ -19,7 +19,7 @@ export function runPage(run: ShownRun): string {
   return pageText({ title: run.title, main, data });
 }
 
-function failuresHtml({ failures, history }: ShownRun): string {
+function failuresHtml({ failures, history }: ReportInput): string {
   const count = `${history.operations.length} operations`;
   if (failures.length === 0) return `<p>${count}; nothing was wrong.</p>`;
   const each = failures.map(({ by, message }) => {
@@ -59,7 +59,7 @@ function controlsHtml(shards: readonly number[], hasIllegal: boolean): string {
   ].join("\n");
 }
 
-function availabilityHtml(run: ShownRun): string {
+function availabilityHtml(run: ReportInput): string {
   const { faults, failovers } = availabilityOfRun(run);
   const head = ["fault", "times", "longest gap ms", "failovers", "p50 ms", "p99 ms", "longest ms"];
   const rows = faults.map(({ name, times, longestGapMs, failovers: failoverStats }) => {

@@ -89,11 +89,11 @@ export class DurableLoad {
   }
 
   /** Sends one more request from every client. */
-  askAll(): void {
+  sendAll(): void {
     for (const client of this.#clients) this.#begin(client, () => undefined);
   }
 
-  /** Call after {@link askAll}. @param hadHazard whether anything happened that may lose writes */
+  /** Call after {@link sendAll}. @param hadHazard whether anything happened that may lose writes */
   check(hadHazard: boolean): void {
     for (const { id, isCurrent } of this.#clients) {
       demand(isCurrent, "I22", () => `the last request of durable client ${id} has no reply`);
@@ -105,7 +105,7 @@ export class DurableLoad {
   }
 
   #begin(client: Client, done: () => void): void {
-    const { door, nodes, scheduler, control } = this.#cluster;
+    const { listener, nodes, scheduler, control } = this.#cluster;
     const number = ++client.sent;
     const tag = this.#prefixOf(client);
     const keys = Array.from({ length: keyCount }, (_, at) => `${tag}${at}`);
@@ -124,7 +124,7 @@ export class DurableLoad {
     } as const;
     const [index, until] = [control.newest.appliedIndex, this.#cluster.now + giveUpMs];
     const attempt = (): void => {
-      door.ask(this.#random.pick([...nodes.keys()]), request, attemptMs, (answer) => {
+      listener.ask(this.#random.pick([...nodes.keys()]), request, attemptMs, (answer) => {
         const reply = answer.kind === "reply" ? answer.reply : undefined;
         client.isCurrent = reply?.kind === "step";
         if (reply?.kind === "step") this.#check(client, repliesText(reply.result), index);

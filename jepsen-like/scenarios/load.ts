@@ -62,13 +62,13 @@ export class Load {
     this.#cluster = cluster;
     this.#random = cluster.random.fork();
     const client = (id: number): SimClient => {
-      const { scheduler, door, history, nodes, facts } = cluster;
+      const { scheduler, listener, history, nodes, facts } = cluster;
       const random = this.#random.fork();
       return new SimClient({
         id,
         scheduler,
         random,
-        door,
+        listener,
         nodes: [...nodes.keys()],
         history,
         workload,
@@ -124,7 +124,7 @@ export class Load {
       (operation) => {
         this.workload.ended(operation);
         if (operation.ending !== "ok") return;
-        if (purpose === "probe") facts.probeAnswers++;
+        if (purpose === "probe") facts.probeReplies++;
         else if (wasPaused && operation.attempts === 1) facts.callsBehindPause++;
       },
       node,
@@ -149,14 +149,14 @@ export class Load {
   }
 
   #addOperators(count: number): void {
-    const { scheduler, door, nodes, adminHistory: history, knobs } = this.#cluster;
+    const { scheduler, listener, nodes, adminHistory: history, knobs } = this.#cluster;
     const commands = new OperatorWorkload(knobs.shards);
     for (let id = 1; id <= count; id++) {
       const operator = new SimOperator({
         id,
         scheduler,
         random: this.#random.fork(),
-        door,
+        listener,
         nodes,
         history,
         next: (random) => commands.next(random),
@@ -168,16 +168,16 @@ export class Load {
   }
 
   #addWatchers(count: number): void {
-    const { scheduler, door, nodes, mapStreams: streams } = this.#cluster;
+    const { scheduler, listener, nodes, mapStreams: streams } = this.#cluster;
     for (let id = 1; id <= count; id++) {
       const random = this.#random.fork();
-      this.#watchers.push(new SimWatcher({ id, scheduler, random, door, nodes, streams }));
+      this.#watchers.push(new SimWatcher({ id, scheduler, random, listener, nodes, streams }));
     }
   }
 
   /** A client with a near cache; sometimes it invalidates and waits for all the others. */
   #nearCache(id: number, client: (id: number) => SimClient): SimNear {
-    const { scheduler, door, nodes, facts, nearAnswers: answers, knobs } = this.#cluster;
+    const { scheduler, listener, nodes, facts, nearHits: answers, knobs } = this.#cluster;
     const random = this.#random.fork();
     const side = random.pick([-1, 0, 1]);
     const invalidator = client(firstNearCaller + id);
@@ -185,7 +185,7 @@ export class Load {
       id,
       scheduler,
       random,
-      door,
+      listener,
       nodes,
       facts,
       answers,
@@ -200,10 +200,10 @@ export class Load {
   }
 
   #loader(id: number, thinkMsMax: number): SimLoader {
-    const { scheduler, door, facts, loadHistory: history, origin } = this.#cluster;
+    const { scheduler, listener, facts, loadHistory: history, origin } = this.#cluster;
     const random = this.#random.fork();
     const nodes = [...this.#cluster.nodes.keys()];
-    const parts = { scheduler, random, door, nodes, history, facts, origin };
+    const parts = { scheduler, random, listener, nodes, history, facts, origin };
     return new SimLoader({ id, thinkMsMax, ...parts });
   }
 

@@ -32,7 +32,7 @@ const tags = ["a", "b"];
 /** A dozen such elements are kept in pages, and a page holds about thirty. */
 const elementLength = 120;
 /** Collections grow for this many true milliseconds, and then shrink for as long. */
-const seasonMs = 4000;
+const phaseMs = 4000;
 const blockMs = 300;
 const attemptMs = 1500;
 /** How long a client retries a request. It is long enough that few outcomes stay unknown. */
@@ -157,7 +157,7 @@ export class RedisLoad {
     const draw = random.float();
     if (draw < 0.15) return [{ f: "read-all" }];
     if (draw < 0.25) return [{ f: "blocking-pop" }];
-    const isGrowing = Math.floor(this.#cluster.now / seasonMs) % 2 === 0;
+    const isGrowing = Math.floor(this.#cluster.now / phaseMs) % 2 === 0;
     const one = (): RedisAction => {
       if (random.chance(0.08)) return { f: random.chance(0.3) ? "rejected" : "failing-script" };
       if (random.chance(isGrowing ? 0.6 : 0.1)) {
@@ -202,9 +202,9 @@ export class RedisLoad {
   }
 
   #attempt(call: Call, done: () => void): void {
-    const { door, nodes, scheduler } = this.#cluster;
+    const { listener, nodes, scheduler } = this.#cluster;
     const request = { kind: "data", request: call.request, epoch: 0 } as const;
-    door.ask(this.#random.pick([...nodes.keys()]), request, attemptMs, (attempt) => {
+    listener.ask(this.#random.pick([...nodes.keys()]), request, attemptMs, (attempt) => {
       const error = attempt.kind === "error" ? attempt.error : undefined;
       call.isInDoubt ||= attempt.kind === "lost" || error?.outcome === "indeterminate";
       const isFinal = attempt.kind === "reply" || error?.code === "INVALID_ARGUMENT";

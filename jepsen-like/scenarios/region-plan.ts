@@ -17,7 +17,7 @@ const layouts = [
 ] as const;
 
 /** Converts a plan to multiple regions. */
-export function spreadOut(plan: Plan): Plan {
+export function withRegionLayout(plan: Plan): Plan {
   const random = new Random(plan.seed ^ 0x9e01);
   const of = random.pick(layouts);
   const far = random.pick([1, 10, 40]);

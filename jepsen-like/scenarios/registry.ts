@@ -4,7 +4,7 @@ import { directedScenarios } from "./directed/all.js";
 import { faultNames } from "./faults.js";
 import { type Plan, planOf, withDurable, withFullNodes } from "./plan.js";
 import { redisClientScenarios } from "./redis-clients/faults.js";
-import { spreadOut } from "./region-plan.js";
+import { withRegionLayout } from "./region-plan.js";
 import { type Scenario, scenarios } from "./scenarios.js";
 import { workloadNamespaces } from "./workload.js";
 
@@ -24,7 +24,7 @@ export function planOfScenario(scenario: Scenario, seed: number): Plan {
   const only = faultNames.filter((name) => faults?.test(name) ?? true);
   const drawn = planOf(seed, faults === undefined ? {} : { only });
   const filled = scenario.isFull ? withFullNodes(drawn) : drawn;
-  const placed = hasRegions ? spreadOut(filled) : filled;
+  const placed = hasRegions ? withRegionLayout(filled) : filled;
   const plan = scenario.isDurable ? withDurable(placed) : placed;
   if (namespaces === undefined) return plan;
   const weights = workloadNamespaces.map(({ name }, index) =>

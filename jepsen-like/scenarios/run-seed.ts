@@ -67,7 +67,7 @@ export function runPlan(plan: Plan, watch: RunWatch = {}): SeedReport {
   const run = new Run(plan, watch);
   let failure: SeedReport["failure"];
   try {
-    run.go();
+    run.execute();
   } catch (error) {
     failure = describe(error);
   }
@@ -98,7 +98,7 @@ class Run {
   readonly #spans: FaultSpan[] = [];
   readonly #undo = new Set<() => void>();
   /** Total time for which processes and machines were paused, by which shard clocks may lag. */
-  #stoodStillMs = 0;
+  #pausedMs = 0;
   /** Total time for which the network held messages back, to deliver them late. */
   #heldMs = 0;
   /** Total wall clock jumps while a node was down, which skew the age of its checkpoints. */
@@ -118,8 +118,8 @@ class Run {
     this.#workload = new MixedWorkload(plan.workload);
     const { clients, thinkMsMax } = plan;
     const { operators = 0, watchers = 0, nearCaches = 0, loaders = 0 } = plan;
-    const asking = { clients, thinkMsMax, operators, watchers, nearCaches, loaders };
-    this.#load = new Load({ cluster: this.#cluster, workload: this.#workload, ...asking });
+    const counts = { clients, thinkMsMax, operators, watchers, nearCaches, loaders };
+    this.#load = new Load({ cluster: this.#cluster, workload: this.#workload, ...counts });
     const isFull = knobs.nodeBytes !== undefined;
     this.#memory = isFull ? new MemoryLoad(this.#cluster, new Random(seed ^ 0xf011)) : undefined;
     this.#durable = new DurableLoad(this.#cluster, new Random(seed ^ 0xd07b));
@@ -127,13 +127,13 @@ class Run {
     this.#redis = hasRedis ? new RedisLoad(this.#cluster, new Random(seed ^ 0x7ed16)) : undefined;
   }
 
-  go(): void {
+  execute(): void {
     const cluster = this.#cluster;
     cluster.bootAll();
     this.#until("boot", bootMsMax, () => missingForLiveness(cluster));
     if (this.#memory !== undefined) this.#awaitVersion(grantsSince);
     this.#createNamespaces();
-    this.#spreadOut();
+    this.#setHome();
     const { returnWaitMs } = this.#plan;
     if (returnWaitMs !== undefined) this.#changeSettings({ returnWaitMs }, 3);
     if (this.#redis !== undefined) this.#awaitVersion(redisVersionNeeded);
@@ -164,7 +164,7 @@ class Run {
     this.#freshWrites();
     this.#finalReads();
     this.#redis?.readAll();
-    this.#durable.askAll();
+    this.#durable.sendAll();
     this.#until("Redis reads", 10_000, () => this.#redis?.busy() ?? this.#durable.busy());
     this.#until("quiet", limitMs, () => missingForLiveness(cluster) ?? this.#load.behind());
     cluster.checkAtEnd();
@@ -178,12 +178,12 @@ class Run {
     if (durable !== undefined) this.#durable.check(isHazardous(durable, Object.keys(this.#counts)));
     checkHistory(cluster.history, workloadNamespaces, {
       coldStarts: (namespace, key) => cluster.coldStartsOf(slotOf(utf8(key)), namespace),
-      clockSlackMs: this.#stoodStillMs,
+      clockSlackMs: this.#pausedMs,
       heldMs: this.#heldMs,
       shiftedMs: this.#shiftedMs,
       losses: cluster.lossesSeen(),
     });
-    cluster.checkNearAnswers();
+    cluster.checkNearHits();
   }
 
   report(failure: SeedReport["failure"]): SeedReport {
@@ -207,9 +207,9 @@ class Run {
     const cluster = this.#cluster;
     const deadline = cluster.now + limitMs;
     cluster.trace.event(cluster.now, `phase ${phase}`);
-    for (let lacks = missing(); lacks !== undefined; lacks = missing()) {
+    for (let problem = missing(); problem !== undefined; problem = missing()) {
       if (cluster.now >= deadline) {
-        throw new Violation("I22", `${phase}: after ${limitMs} ms still ${lacks}`);
+        throw new Violation("I22", `${phase}: after ${limitMs} ms still ${problem}`);
       }
       cluster.runFor(pollMs);
     }
@@ -249,7 +249,7 @@ class Run {
   }
 
   /** Sets the home region, to which the cluster then migrates. */
-  #spreadOut(): void {
+  #setHome(): void {
     const cluster = this.#cluster;
     const { regions } = this.#plan.knobs;
     if (regions === undefined) return;
@@ -298,25 +298,25 @@ class Run {
     for (const { name, at, duration, seed } of this.#plan.faults) {
       cluster.scheduler.after(at, () => {
         const random = new Random(seed);
-        const begun = faults[name]({ cluster, random, duration, load: this.#load });
-        if (begun === undefined) return;
+        const fault = faults[name]({ cluster, random, duration, load: this.#load });
+        if (fault === undefined) return;
         const count = (this.#counts[name] ?? 0) + 1;
         this.#counts[name] = count;
         const { trace } = cluster;
-        const lastsMs = begun.lastsMs ?? duration;
-        if (/suspend|pause|stall/.test(name)) this.#stoodStillMs += lastsMs;
-        if (begun.whom.endsWith("(hold)")) this.#heldMs += lastsMs;
-        this.#shiftedMs += begun.shiftsTimeMs ?? 0;
-        trace.event(cluster.now, `fault ${name} ${begun.whom} for ${Math.round(lastsMs)} ms`);
-        const ended = this.#recording?.fault(name, begun.whom, cluster.now);
+        const lastsMs = fault.lastsMs ?? duration;
+        if (/suspend|pause|stall/.test(name)) this.#pausedMs += lastsMs;
+        if (fault.whom.endsWith("(hold)")) this.#heldMs += lastsMs;
+        this.#shiftedMs += fault.shiftsTimeMs ?? 0;
+        trace.event(cluster.now, `fault ${name} ${fault.whom} for ${Math.round(lastsMs)} ms`);
+        const ended = this.#recording?.fault(name, fault.whom, cluster.now);
         const span = { name, from: cluster.now, until: cluster.now + lastsMs };
         this.#spans.push(span);
         const undo = (): void => {
           if (!this.#undo.delete(undo)) return;
           span.until = cluster.now;
           ended?.(cluster.now);
-          trace.event(cluster.now, `end of ${name} ${begun.whom}`);
-          begun.undo();
+          trace.event(cluster.now, `end of ${name} ${fault.whom}`);
+          fault.undo();
         };
         this.#undo.add(undo);
         cluster.scheduler.after(lastsMs, undo);
@@ -330,7 +330,7 @@ class Run {
     for (const undo of [...this.#undo]) undo();
     cluster.network.heal();
     cluster.network.calm = true;
-    for (const node of cluster.nodes.keys()) cluster.door.setCut(node, false);
+    for (const node of cluster.nodes.keys()) cluster.listener.setCut(node, false);
     cluster.bootAll();
   }
 

@@ -43,7 +43,7 @@ export class ItemSource<Value> {
         "cache must be a client from `await connect()`, or a function such as `() => connect()`";
       throw new CacheError("INVALID_ARGUMENT", text);
     }
-    this.#connection = Promise.resolve(this.#begin(source));
+    this.#connection = Promise.resolve(this.#open(source));
   }
 
   /** @throws the connection error, immediately while the cache is known to be unavailable */
@@ -85,18 +85,18 @@ export class ItemSource<Value> {
   }
 
   async #connect(source: () => Promise<Cache>): Promise<Connection<Value>> {
-    return this.#begin(await source());
+    return this.#open(await source());
   }
 
-  #begin(cache: Cache): Connection<Value> {
+  #open(cache: Cache): Connection<Value> {
     const { namespace, codec, isCreatedElsewhere } = this.#target;
     const items = cache.namespace(namespace, { codec });
-    if (namespace !== "default" && !isCreatedElsewhere) void this.#findNamespace(cache);
+    if (namespace !== "default" && !isCreatedElsewhere) void this.#warnIfMissing(cache);
     return { cache, items };
   }
 
   /** Warns if the namespace is missing, since many frameworks swallow their stores' errors. */
-  async #findNamespace(cache: Cache): Promise<void> {
+  async #warnIfMissing(cache: Cache): Promise<void> {
     const { namespace, settings = "" } = this.#target;
     const error: unknown = await cache
       .namespace(namespace)

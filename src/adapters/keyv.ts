@@ -157,9 +157,9 @@ export class KeyvHoldfast extends EventEmitter {
   }
 
   /** Runs a function on each element, with limited concurrency. */
-  async #inBatches<One, Result>(
-    all: readonly One[],
-    work: (one: One) => Promise<Result>,
+  async #inBatches<Item, Result>(
+    all: readonly Item[],
+    work: (item: Item) => Promise<Result>,
   ): Promise<Result[]> {
     const results: Result[] = [];
     for (let from = 0; from < all.length; from += batchSizeMax) {

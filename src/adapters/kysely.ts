@@ -32,18 +32,18 @@ watchPinning(SingleConnectionProvider);
 
 /** The relevant parts of Kysely's interfaces, as of versions 0.27 to 0.29. */
 type Driver = {
-  init(...more: unknown[]): Promise<void>;
-  acquireConnection(...more: unknown[]): Promise<Connection>;
-  releaseConnection(connection: Connection, ...more: unknown[]): Promise<void>;
-  beginTransaction(connection: Connection, ...more: unknown[]): Promise<void>;
-  commitTransaction(connection: Connection, ...more: unknown[]): Promise<void>;
-  rollbackTransaction(connection: Connection, ...more: unknown[]): Promise<void>;
-  destroy(...more: unknown[]): Promise<void>;
+  init(...args: unknown[]): Promise<void>;
+  acquireConnection(...args: unknown[]): Promise<Connection>;
+  releaseConnection(connection: Connection, ...args: unknown[]): Promise<void>;
+  beginTransaction(connection: Connection, ...args: unknown[]): Promise<void>;
+  commitTransaction(connection: Connection, ...args: unknown[]): Promise<void>;
+  rollbackTransaction(connection: Connection, ...args: unknown[]): Promise<void>;
+  destroy(...args: unknown[]): Promise<void>;
 };
 type Savepoints = Partial<
   Record<
     "savepoint" | "rollbackToSavepoint" | "releaseSavepoint",
-    (connection: Connection, ...more: unknown[]) => Promise<void>
+    (connection: Connection, ...args: unknown[]) => Promise<void>
   >
 >;
 
@@ -78,13 +78,13 @@ export function holdfastCache<Dialect extends KyselyDialect>(
   dialect: Dialect,
   options: QueryCacheOptions = {},
 ): Dialect {
-  const made: KyselyDialect = {
+  const wrapped: KyselyDialect = {
     createDriver: () => new CachedDriver(cache, dialect.createDriver() as Driver, options),
     createQueryCompiler: () => watchCompiler(dialect.createQueryCompiler() as Compiler),
     createAdapter: () => dialect.createAdapter(),
     createIntrospector: (db) => dialect.createIntrospector(db),
   };
-  return made as Dialect;
+  return wrapped as Dialect;
 }
 
 class CachedDriver implements Driver, Savepoints {
@@ -102,55 +102,55 @@ class CachedDriver implements Driver, Savepoints {
     this.#hooks = new ReserveHooks(this.#queries, options.scope !== undefined);
   }
 
-  init(...more: unknown[]): Promise<void> {
-    return this.#driver.init(...more);
+  init(...args: unknown[]): Promise<void> {
+    return this.#driver.init(...args);
   }
 
   /** The underlying connection is acquired only when a query needs it. */
-  async acquireConnection(...more: unknown[]): Promise<Connection> {
-    return new CachedConnection(this.#queries, (work) => this.#withConnection(work, more));
+  async acquireConnection(...args: unknown[]): Promise<Connection> {
+    return new CachedConnection(this.#queries, (work) => this.#withConnection(work, args));
   }
 
   releaseConnection(connection: Connection): Promise<void> {
     return (connection as CachedConnection).release();
   }
 
-  async beginTransaction(connection: Connection, ...more: unknown[]): Promise<void> {
-    await this.#driver.beginTransaction(await beginOn(connection), ...more);
+  async beginTransaction(connection: Connection, ...args: unknown[]): Promise<void> {
+    await this.#driver.beginTransaction(await beginOn(connection), ...args);
   }
 
-  async commitTransaction(connection: Connection, ...more: unknown[]): Promise<void> {
+  async commitTransaction(connection: Connection, ...args: unknown[]): Promise<void> {
     const real = await beginOn(connection);
-    const commit = () => this.#driver.commitTransaction(real, ...more);
+    const commit = () => this.#driver.commitTransaction(real, ...args);
     await (connection as CachedConnection).statements.commit(commit);
   }
 
-  async rollbackTransaction(connection: Connection, ...more: unknown[]): Promise<void> {
-    await this.#driver.rollbackTransaction(await beginOn(connection), ...more);
+  async rollbackTransaction(connection: Connection, ...args: unknown[]): Promise<void> {
+    await this.#driver.rollbackTransaction(await beginOn(connection), ...args);
     (connection as CachedConnection).statements.rolledBack();
   }
 
-  async savepoint(connection: Connection, ...more: unknown[]): Promise<void> {
-    await this.#driver.savepoint?.(await beginOn(connection), ...more);
+  async savepoint(connection: Connection, ...args: unknown[]): Promise<void> {
+    await this.#driver.savepoint?.(await beginOn(connection), ...args);
   }
 
-  async rollbackToSavepoint(connection: Connection, ...more: unknown[]): Promise<void> {
-    await this.#driver.rollbackToSavepoint?.(await beginOn(connection), ...more);
+  async rollbackToSavepoint(connection: Connection, ...args: unknown[]): Promise<void> {
+    await this.#driver.rollbackToSavepoint?.(await beginOn(connection), ...args);
   }
 
-  async releaseSavepoint(connection: Connection, ...more: unknown[]): Promise<void> {
-    await this.#driver.releaseSavepoint?.(await beginOn(connection), ...more);
+  async releaseSavepoint(connection: Connection, ...args: unknown[]): Promise<void> {
+    await this.#driver.releaseSavepoint?.(await beginOn(connection), ...args);
   }
 
-  destroy(...more: unknown[]): Promise<void> {
-    return this.#driver.destroy(...more);
+  destroy(...args: unknown[]): Promise<void> {
+    return this.#driver.destroy(...args);
   }
 
   async #withConnection<Result>(
     work: (connection: Connection) => Promise<Result>,
-    more: unknown[] = [],
+    args: unknown[] = [],
   ): Promise<Result> {
-    const connection = await this.#driver.acquireConnection(...more);
+    const connection = await this.#driver.acquireConnection(...args);
     try {
       return await this.#hooks.whileBorrowed(connection, work);
     } finally {

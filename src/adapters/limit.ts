@@ -76,7 +76,7 @@ export function rateLimit<Request extends LimitedRequest = LimitedRequest>(
         return;
       if (result !== undefined) setHeaders(response, result, max);
       if (result === undefined || result.allowed) next();
-      else refuse(response);
+      else reject(response);
     };
     // Without an error, `next` would let the request pass.
     count(request).then(respond, (error) =>
@@ -138,7 +138,7 @@ function addHeader(response: object, name: string, value: string): void {
   else (response as ExpressResponse).setHeader(name, value);
 }
 
-function refuse(reply: object): void {
+function reject(reply: object): void {
   const body = { error: "Too Many Requests" };
   if (isReply(reply)) {
     reply.code(429).send(body);

@@ -21,7 +21,7 @@ import { QueryCache, writesOf } from "./query/query-cache.js";
 import type { Load } from "./query/query-load.js";
 import type { QueryCacheOptions, ReadQuery, Write } from "./query/query-types.js";
 import type { ValueClass } from "./query/result-codec.js";
-import { classify, truncated } from "./query/sql-words.js";
+import { classify, truncated } from "./query/sql-lexer.js";
 
 export type { CacheSource } from "./item-source.js";
 export { cached, type Runnable } from "./query/cached.js";
@@ -275,15 +275,15 @@ function textOf(args: unknown): string {
 function shapeOf(args: unknown): string {
   if (Array.isArray(args)) return `[${[...new Set(args.map(shapeOf))].join(", ")}]`;
   if (args?.constructor !== Object) return "?";
-  const given = Object.entries(args).filter(([, value]) => value !== undefined);
-  return `{${given.map(([name, value]) => `${name}: ${shapeOf(value)}`).join(", ")}}`;
+  const defined = Object.entries(args).filter(([, value]) => value !== undefined);
+  return `{${defined.map(([name, value]) => `${name}: ${shapeOf(value)}`).join(", ")}}`;
 }
 
-const shortMax = 200;
+const summaryMax = 200;
 
 function abbreviate(args: unknown): string {
   const text = JSON.stringify(args, (_name, value) => {
     return typeof value === "bigint" ? `${value}` : value;
   });
-  return (text ?? "").slice(0, shortMax);
+  return (text ?? "").slice(0, summaryMax);
 }

@@ -154,9 +154,9 @@ export function sessionStore<Store>(
     #isUnavailable = false;
 
     override createSession(request: object, data: object): object {
-      const made = super.createSession(request, data);
-      sessions.opened(made, data);
-      return made;
+      const created = super.createSession(request, data);
+      sessions.opened(created, data);
+      return created;
     }
 
     get(id: string, done: Done<StoredSession | undefined> = noop): void {
@@ -210,11 +210,11 @@ export function sessionStore<Store>(
   return new SessionStore() as Store & SessionStore;
 }
 
-function onRecovery(sessions: Sessions, id: string, then: () => void): void {
+function onRecovery(sessions: Sessions, id: string, callback: () => void): void {
   const probe = async (): Promise<void> => {
     const error: unknown = await sessions.get(id).then(noop, (reason: unknown) => reason);
-    if (isUnavailable(error)) onRecovery(sessions, id, then);
-    else then();
+    if (isUnavailable(error)) onRecovery(sessions, id, callback);
+    else callback();
   };
   setTimeout(probe, probeMs).unref();
 }
@@ -233,9 +233,9 @@ function sessionIn(lookup: Lookup<StoredSession> | undefined): StoredSession | u
 }
 
 /** Returns a session's TTL, which matches its cookie's, or undefined if it has expired. */
-function sessionTtl(session: StoredSession, otherwise: Ttl): Ttl | undefined {
+function sessionTtl(session: StoredSession, fallback: Ttl): Ttl | undefined {
   const expiresAt = expiryOf(session);
-  if (expiresAt === undefined) return otherwise;
+  if (expiresAt === undefined) return fallback;
   const ms = expiresAt - Date.now();
   if (ms > 0) return `${Math.ceil(ms)}ms`;
   // The session expired during a long request, whose end counts as a visit. A session that the

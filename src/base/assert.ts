@@ -7,12 +7,14 @@ export class AssertionError extends Error {
 
 /**
  * Throws if `condition` does not hold.
- * @param what the message, or a function if building it costs more than the check
- * @throws {AssertionError} naming `what` when the condition is false
+ * @param message the message, or a function if building it costs more than the check
+ * @throws {AssertionError} naming `message` when the condition is false
  */
-export function assert(condition: unknown, what: string | (() => string)): asserts condition {
+export function assert(condition: unknown, message: string | (() => string)): asserts condition {
   if (condition) return;
-  throw new AssertionError(`Invariant broken: ${typeof what === "string" ? what : what()}`);
+  throw new AssertionError(
+    `Invariant broken: ${typeof message === "string" ? message : message()}`,
+  );
 }
 
 /**

@@ -40,20 +40,20 @@ export class Writer {
   #view: DataView = emptyView;
   #viewed: Uint8Array | undefined = undefined;
 
-  /** @param room the minimum capacity in bytes, or a buffer to fill from offset `start` */
-  constructor(room: number | Uint8Array = 64, start = 0) {
-    this.#isScratch = typeof room === "number" && room <= scratchBytes;
-    if (typeof room !== "number") this.#bytes = room;
-    else if (room > scratchBytes) this.#bytes = new Uint8Array(room);
+  /** @param buffer the minimum capacity in bytes, or a buffer to fill from offset `start` */
+  constructor(buffer: number | Uint8Array = 64, start = 0) {
+    this.#isScratch = typeof buffer === "number" && buffer <= scratchBytes;
+    if (typeof buffer !== "number") this.#bytes = buffer;
+    else if (buffer > scratchBytes) this.#bytes = new Uint8Array(buffer);
     else this.#bytes = scratches.pop() ?? new Uint8Array(scratchBytes);
     this.#start = start;
     this.#length = start;
   }
 
   /** Resets the writer to fill this buffer from `start`. On overflow it allocates a new one. */
-  open(room: Uint8Array, start: number): this {
+  open(buffer: Uint8Array, start: number): this {
     this.#isScratch = false;
-    this.#bytes = room;
+    this.#bytes = buffer;
     this.#start = start;
     this.#length = start;
     this.#version = 1;
@@ -65,8 +65,8 @@ export class Writer {
   }
 
   /** Whether all output fitted into the caller-supplied buffer. */
-  isIn(room: Uint8Array): boolean {
-    return this.#bytes === room;
+  isIn(buffer: Uint8Array): boolean {
+    return this.#bytes === buffer;
   }
 
   /** Sets the format version for subsequent writes. Default: 1. */
@@ -81,20 +81,20 @@ export class Writer {
   }
 
   u8(value: number): this {
-    this.#room(1);
+    this.#reserve(1);
     this.#bytes[this.#length++] = value;
     return this;
   }
 
   u16(value: number): this {
-    this.#room(2);
+    this.#reserve(2);
     this.#bytes[this.#length++] = value;
     this.#bytes[this.#length++] = value >>> 8;
     return this;
   }
 
   u32(value: number): this {
-    this.#room(4);
+    this.#reserve(4);
     this.#bytes[this.#length++] = value;
     this.#bytes[this.#length++] = value >>> 8;
     this.#bytes[this.#length++] = value >>> 16;
@@ -103,7 +103,7 @@ export class Writer {
   }
 
   f64(value: number): this {
-    this.#room(8);
+    this.#reserve(8);
     float.setFloat64(0, value, true);
     for (let i = 0; i < 8; i++) this.#bytes[this.#length++] = floatBytes[i]!;
     return this;
@@ -111,8 +111,8 @@ export class Writer {
 
   /** A non-negative safe integer, 7 bits per byte, least significant first. */
   varint(value: number): this {
-    if (!Number.isSafeInteger(value) || value < 0) refuseVarint(value);
-    this.#room(8);
+    if (!Number.isSafeInteger(value) || value < 0) failVarint(value);
+    this.#reserve(8);
     const bytes = this.#bytes;
     let at = this.#length;
     let rest = value;
@@ -151,7 +151,7 @@ export class Writer {
 
   /** Like {@link bytes}, for a range of an array. */
   part(from: Uint8Array, start: number, length: number): this {
-    this.varint(length).#room(length);
+    this.varint(length).#reserve(length);
     const bytes = this.#bytes;
     const at = this.#length;
     if (length > shortMax) bytes.set(from.subarray(start, start + length), at);
@@ -163,7 +163,7 @@ export class Writer {
   /** The bytes without their length. */
   raw(value: Uint8Array): this {
     const { length } = value;
-    this.#room(length);
+    this.#reserve(length);
     if (length > shortMax) {
       this.#bytes.set(value, this.#length);
       this.#length += length;
@@ -173,7 +173,7 @@ export class Writer {
 
   /** The bytes of a view from `start` up to `end`, without their length. */
   range(from: DataView, start: number, end: number): this {
-    this.#room(end - start);
+    this.#reserve(end - start);
     if (this.#viewed !== this.#bytes) {
       this.#viewed = this.#bytes;
       this.#view = viewOf(this.#bytes);
@@ -187,7 +187,7 @@ export class Writer {
   string(value: string): this {
     const { length } = value;
     if (length > shortTextMax) return this.bytes(utf8(value));
-    this.#room(1 + length);
+    this.#reserve(1 + length);
     const bytes = this.#bytes;
     let at = this.#length;
     bytes[at++] = length;
@@ -233,7 +233,7 @@ export class Writer {
     return written;
   }
 
-  #room(count: number): void {
+  #reserve(count: number): void {
     const needed = this.#length + count;
     if (needed > this.#bytes.length) this.#grow(needed);
   }
@@ -253,7 +253,7 @@ export class Writer {
   }
 }
 
-function refuseVarint(value: number): void {
+function failVarint(value: number): void {
   assert(false, () => `varint of ${value}`);
 }
 

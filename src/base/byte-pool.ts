@@ -8,7 +8,7 @@ const pooledBytesMax = slabBytes / 4;
 /** Up to this many bytes, a loop copies faster than a native call. */
 const loopBytesMax = 48;
 /** The threshold when the whole source is copied, which needs no view. */
-const wholeLoopBytesMax = 12;
+const fullLoopBytesMax = 12;
 
 let slab = new ArrayBuffer(0);
 let used = slabBytes;
@@ -40,8 +40,8 @@ export function copyBytes(
   end = source.length,
 ): void {
   const length = end - start;
-  const isWhole = length === source.length;
-  if (length <= (isWhole ? wholeLoopBytesMax : loopBytesMax)) {
+  const isFullCopy = length === source.length;
+  if (length <= (isFullCopy ? fullLoopBytesMax : loopBytesMax)) {
     for (let i = 0; i < length; i++) target[at + i] = source[start + i] as number;
-  } else target.set(isWhole ? source : source.subarray(start, end), at);
+  } else target.set(isFullCopy ? source : source.subarray(start, end), at);
 }

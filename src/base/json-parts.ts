@@ -7,14 +7,14 @@
 export function jsonParts(text: string): ReadonlyMap<string, string> | undefined {
   try {
     // Parse first, so that the scan below only sees well-formed input.
-    const whole: unknown = JSON.parse(text);
-    return typeof whole === "object" && whole !== null ? scanned(text) : undefined;
+    const parsed: unknown = JSON.parse(text);
+    return typeof parsed === "object" && parsed !== null ? scanParts(text) : undefined;
   } catch {
     return undefined;
   }
 }
 
-function scanned(text: string): ReadonlyMap<string, string> {
+function scanParts(text: string): ReadonlyMap<string, string> {
   const parts = new Map<string, string>();
   const begin = text.search(/[[{]/);
   const isArray = text[begin] === "[";

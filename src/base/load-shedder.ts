@@ -7,9 +7,9 @@ import type { Duration } from "./time.js";
 /** Misses that are closer together may all be the result of one pause. */
 const confirmMs: Duration = 100;
 /** An overload ends after this long without a missed deadline or a shed request. */
-const calmMs: Duration = 1000;
+const cooldownMs: Duration = 1000;
 /** During an overload, the fraction of its timeout that a request may wait. */
-const waitedPart = 1 / 4;
+const waitFraction = 1 / 4;
 
 export class LoadShedder {
   #firstMissAt = Number.NEGATIVE_INFINITY;
@@ -23,7 +23,7 @@ export class LoadShedder {
       this.#firstMissAt = now;
       this.#timeoutMs = 0;
     }
-    this.#overloadEndsAt = now + calmMs;
+    this.#overloadEndsAt = now + cooldownMs;
     if (now - this.#firstMissAt < confirmMs) return;
     // Equal timeouts differ by rounding.
     this.#timeoutMs = Math.max(this.#timeoutMs, timeoutMs + 1);
@@ -32,13 +32,13 @@ export class LoadShedder {
   /** How long a request may wait. Missed short deadlines do not affect callers with longer ones. */
   waitMsMax(timeoutMs: Duration, now: number): Duration {
     const isAtRisk = now < this.#overloadEndsAt && timeoutMs <= this.#timeoutMs;
-    return isAtRisk ? timeoutMs * waitedPart : Number.POSITIVE_INFINITY;
+    return isAtRisk ? timeoutMs * waitFraction : Number.POSITIVE_INFINITY;
   }
 
   /** Whether to reject a request that has waited for `waitedMs`. */
   sheds(waitedMs: Duration, timeoutMs: Duration, now: number): boolean {
     if (waitedMs <= this.waitMsMax(timeoutMs, now)) return false;
-    this.#overloadEndsAt = now + calmMs;
+    this.#overloadEndsAt = now + cooldownMs;
     return true;
   }
 }

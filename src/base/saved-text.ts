@@ -14,7 +14,7 @@ class EncodingError extends Error {
  * Decodes a file, dropping the byte order mark and preserving line endings.
  * @throws {EncodingError} when it is neither UTF-8 nor UTF-16
  */
-export function savedText(bytes: Uint8Array): string {
+export function decodeTextFile(bytes: Uint8Array): string {
   try {
     return new TextDecoder(encodingOf(bytes), { fatal: true }).decode(bytes);
   } catch {

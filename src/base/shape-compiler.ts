@@ -26,7 +26,7 @@ function each<Row extends FieldRow>(
   return rows.map((row, i) => code(JSON.stringify(row.name), i, row)).join("\n");
 }
 
-function wrongMethod(rows: readonly FieldRow[]): string {
+function validatorCode(rows: readonly FieldRow[]): string {
   const checks = each(rows, (name, i, { wrong }) =>
     wrong ? `if ((why = c${i}(v[${name}])) !== undefined) return ${name} + " " + why;` : "",
   );
@@ -39,7 +39,7 @@ function struct(rows: readonly FieldRow[]): FieldCodec | undefined {
     `write(w, v) { ${each(rows, (name, i) => `w${i}(w, v[${name}]);`)} },
     read(r) { return { ${each(rows, (name, i) => `${name}: r${i}(r),`)} }; },
     readInto(r, v) { ${each(rows, (name, i) => `v[${name}] = r${i}(r);`)} return v; },
-    ${wrongMethod(rows)}`,
+    ${validatorCode(rows)}`,
   );
 }
 
@@ -60,7 +60,7 @@ function sparse(rows: readonly SparseRow[]): SparseCodec | undefined {
     `bitsOf(v) { let x, bits = 0; ${bits} return bits; },
     write(w, v, bits) { ${writes} },
     readInto(r, v, bits) { ${reads} return v; },
-    ${wrongMethod(rows)}`,
+    ${validatorCode(rows)}`,
   );
 }
 

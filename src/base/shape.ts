@@ -45,10 +45,10 @@ type Flat<T> = { [Name in keyof T]: T[Name] };
 
 /** A non-negative integer with the field's branded type. */
 export function counter<T extends number = number>(): Shape<T> {
-  return wholeNumber as Shape<T>;
+  return unsignedInt as Shape<T>;
 }
 
-const wholeNumber: Shape<number> = {
+const unsignedInt: Shape<number> = {
   write: (writer, value) => writer.varint(value),
   read: (reader) => reader.varint(),
   wrong: (value) =>
@@ -141,8 +141,8 @@ export function sized<T extends { readonly length: number }>(
     length >= min && length <= max ? undefined : `has length ${length}, not ${min} to ${max}`;
   // A list's elements are validated as they are read.
   const { read } = checked({ ...shape, wrong });
-  const { wrong: wrongInside } = shape;
-  return { ...shape, read, wrong: (value) => wrong(value) ?? wrongInside?.(value) };
+  const { wrong: checkInner } = shape;
+  return { ...shape, read, wrong: (value) => wrong(value) ?? checkInner?.(value) };
 }
 
 /** A string enum, encoded as its one-byte index in the list. Add new values at the end. */
@@ -208,23 +208,23 @@ type AnyStruct = AnyShape & { readInto(reader: Reader, value: object): unknown }
 /** A placeholder for a kind that a union does not have. */
 export const unused: Struct<never> = {
   write: () => undefined,
-  read: neverSent,
-  readInto: neverSent,
+  read: rejectKind,
+  readInto: rejectKind,
 };
 
-function neverSent(): never {
+function rejectKind(): never {
   throw new DecodeError("unexpected message kind");
 }
 
 /** A key and its value. */
 export function pair<K, V>(key: Shape<K>, value: Shape<V>): Shape<readonly [K, V]> {
   return {
-    write(writer, [itsKey, itsValue]) {
-      key.write(writer, itsKey);
-      value.write(writer, itsValue);
+    write(writer, [pairKey, pairValue]) {
+      key.write(writer, pairKey);
+      value.write(writer, pairValue);
     },
     read: (reader) => [key.read(reader), value.read(reader)],
-    wrong: ([itsKey, itsValue]) => key.wrong?.(itsKey) ?? value.wrong?.(itsValue),
+    wrong: ([pairKey, pairValue]) => key.wrong?.(pairKey) ?? value.wrong?.(pairValue),
   };
 }
 
@@ -241,8 +241,8 @@ export function list<T>({ write, read, wrong }: Shape<T>): Shape<readonly T[]> {
     },
     wrong(values) {
       for (let at = 0; wrong !== undefined && at < values.length; at++) {
-        const why = wrong(values[at] as T);
-        if (why !== undefined) return `[${at}] ${why}`;
+        const problem = wrong(values[at] as T);
+        if (problem !== undefined) return `[${at}] ${problem}`;
       }
       return undefined;
     },
@@ -329,7 +329,7 @@ function tiered<Codec extends object>(
   return codec;
 }
 
-function wrongField(rows: readonly FieldRow[], values: FieldValues): string | undefined {
+function validateFields(rows: readonly FieldRow[], values: FieldValues): string | undefined {
   for (const { name, wrong: check } of rows) {
     const wrong = check?.(values[name]);
     if (wrong !== undefined) return `${name} ${wrong}`;
@@ -354,7 +354,7 @@ export function struct<const F extends Fields>(
       for (const row of rows) values[row.name] = row.read(reader);
       return values;
     },
-    wrong: (values) => wrongField(rows, values),
+    wrong: (values) => validateFields(rows, values),
   };
   const codec = tiered(loops, (by) => by.struct(rows));
   return {
@@ -485,7 +485,7 @@ function sparseLoops(rows: readonly SparseRow[]): SparseCodec {
       }
       return values;
     },
-    wrong: (values) => wrongField(rows, values),
+    wrong: (values) => validateFields(rows, values),
   };
 }
 
@@ -511,8 +511,8 @@ export function joined<A extends object, B extends object>(
   head: Struct<A>,
   rest: Struct<B>,
 ): Struct<Joined<A, B>> {
-  const { write: writeHead, readInto: readHead, wrong: wrongHead } = head;
-  const { write: writeRest, readInto: readRest, wrong: wrongRest } = rest;
+  const { write: writeHead, readInto: readHead, wrong: checkHead } = head;
+  const { write: writeRest, readInto: readRest, wrong: checkRest } = rest;
   const readInto = (reader: Reader, value: object) =>
     readRest(reader, readHead(reader, value)) as unknown as Joined<A, B>;
   return {
@@ -522,7 +522,7 @@ export function joined<A extends object, B extends object>(
     },
     read: (reader) => readInto(reader, {}),
     readInto,
-    wrong: (value) => wrongHead?.(value as unknown as A) ?? wrongRest?.(value as unknown as B),
+    wrong: (value) => checkHead?.(value as unknown as A) ?? checkRest?.(value as unknown as B),
   };
 }
 
@@ -599,8 +599,8 @@ function checked<T>(shape: Shape<T> & { wrong(value: T): string | undefined }): 
     ...shape,
     read(reader) {
       const value = read(reader);
-      const why = wrong(value);
-      if (why !== undefined) throw new DecodeError(`a value ${why}`);
+      const problem = wrong(value);
+      if (problem !== undefined) throw new DecodeError(`a value ${problem}`);
       return value;
     },
   };
@@ -608,10 +608,10 @@ function checked<T>(shape: Shape<T> & { wrong(value: T): string | undefined }): 
 
 /** The encoding of a standalone message. */
 export type Message<T> = {
-  /** @param room the approximate encoded size, if it is large */
-  encode(value: T, room?: number): Uint8Array;
+  /** @param sizeHint the approximate encoded size, if it is large */
+  encode(value: T, sizeHint?: number): Uint8Array;
   /** Like `encode`, for bytes that are not stored for long; see byte-pool.ts. */
-  encodePooled(value: T, room?: number): Uint8Array;
+  encodePooled(value: T, sizeHint?: number): Uint8Array;
   /** @throws {DecodeError} when the bytes are malformed */
   decode(bytes: Uint8Array): T;
 };
@@ -625,15 +625,15 @@ export function message<T>(
   format?: { readonly what: string; readonly format: number },
   version = 1,
 ): Message<T> {
-  const written = (value: T, room = 256): Writer => {
-    const writer = new Writer(room).at(version);
+  const written = (value: T, sizeHint = 256): Writer => {
+    const writer = new Writer(sizeHint).at(version);
     if (format !== undefined) writer.u8(format.format);
     write(writer, value);
     return writer;
   };
   return {
-    encode: (value, room) => written(value, room).finish(),
-    encodePooled: (value, room) => written(value, room).finishPooled(),
+    encode: (value, sizeHint) => written(value, sizeHint).finish(),
+    encodePooled: (value, sizeHint) => written(value, sizeHint).finishPooled(),
     decode(bytes) {
       const reader = new Reader(bytes).at(version);
       if (format !== undefined && reader.u8() !== format.format) {

@@ -6,7 +6,7 @@
 export type MapPart<K, V> = { readonly keys: readonly K[]; readonly values: readonly V[] };
 
 /** Memoizes a function per part, so that it only runs for changed parts. */
-export function ofPart<K, V, Result>(
+export function memoizeByPart<K, V, Result>(
   compute: (part: MapPart<K, V>) => Result,
 ): (part: MapPart<K, V>) => Result {
   const results = new WeakMap<MapPart<K, V>, Result>();
@@ -44,8 +44,8 @@ export class SortedMap<K extends string | number, V> implements ReadonlyMap<K, V
     const sorted = [...entries].sort(([a], [b]) => (a < b ? -1 : a > b ? 1 : 0));
     const parts: MapPart<K, V>[] = [];
     for (let from = 0; from < sorted.length; from += partMax) {
-      const some = sorted.slice(from, from + partMax);
-      parts.push({ keys: some.map(([key]) => key), values: some.map(([, value]) => value) });
+      const batch = sorted.slice(from, from + partMax);
+      parts.push({ keys: batch.map(([key]) => key), values: batch.map(([, value]) => value) });
     }
     return new SortedMap(parts, sorted.length);
   }
@@ -57,13 +57,13 @@ export class SortedMap<K extends string | number, V> implements ReadonlyMap<K, V
   get(key: K): V | undefined {
     const part = this.#parts[this.#indexOf(key)];
     if (part === undefined) return undefined;
-    const at = firstFrom(part.keys, key);
+    const at = lowerBound(part.keys, key);
     return part.keys[at] === key ? part.values[at] : undefined;
   }
 
   has(key: K): boolean {
     const part = this.#parts[this.#indexOf(key)];
-    return part !== undefined && part.keys[firstFrom(part.keys, key)] === key;
+    return part !== undefined && part.keys[lowerBound(part.keys, key)] === key;
   }
 
   with(key: K, value: V): SortedMap<K, V> {
@@ -71,7 +71,7 @@ export class SortedMap<K extends string | number, V> implements ReadonlyMap<K, V
     const part = this.#parts[index];
     if (part === undefined) return new SortedMap([{ keys: [key], values: [value] }], 1);
     const { keys, values } = part;
-    const at = firstFrom(keys, key);
+    const at = lowerBound(keys, key);
     if (keys[at] === key) {
       return this.#replaced(index, [{ keys, values: values.with(at, value) }], this.size);
     }
@@ -88,7 +88,7 @@ export class SortedMap<K extends string | number, V> implements ReadonlyMap<K, V
     const index = this.#indexOf(key);
     const part = this.#parts[index];
     if (part === undefined) return this;
-    const at = firstFrom(part.keys, key);
+    const at = lowerBound(part.keys, key);
     if (part.keys[at] !== key) return this;
     const rest = { keys: part.keys.toSpliced(at, 1), values: part.values.toSpliced(at, 1) };
     const next = this.#parts[index + 1];
@@ -162,7 +162,7 @@ function halvesOf<K, V>(part: MapPart<K, V>): MapPart<K, V>[] {
 }
 
 /** The index of the first key that is not below this one. */
-function firstFrom<K>(keys: readonly K[], key: K): number {
+function lowerBound<K>(keys: readonly K[], key: K): number {
   let low = 0;
   let high = keys.length;
   while (low < high) {

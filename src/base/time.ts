@@ -34,6 +34,6 @@ export function earlier(a: Instant, b: Instant): Instant {
  * Whether two instants are in the same interval of a node's clock. This aligns periodic tasks
  * without coordination.
  */
-export function isSameBeat(a: Instant, b: Instant, interval: Duration): boolean {
+export function isSameInterval(a: Instant, b: Instant, interval: Duration): boolean {
   return Math.floor(a / interval) === Math.floor(b / interval);
 }

@@ -90,7 +90,12 @@ export function applyRecord(state: ShardState, record: DataRecord, context: Appl
       return;
     case "invalidate-tag":
     case "soften":
-      applyInvalidation(state, running(state, record.namespace, record.kind), record, context);
+      applyInvalidation(
+        state,
+        requireNamespace(state, record.namespace, record.kind),
+        record,
+        context,
+      );
       return;
     case "distrust":
       applyDistrust(state, record.namespaces, context);
@@ -142,7 +147,7 @@ function applyTime(state: ShardState, now: ShardTime, sequence: Sequence): void 
 }
 
 function applyEvict(state: ShardState, record: EvictRecord, { now }: ApplyContext): void {
-  const item = presentItem(state, record.namespace, record.key);
+  const item = findItem(state, record.namespace, record.key);
   if (item !== none) state.evict(item, now);
 }
 
@@ -153,7 +158,7 @@ function applyFence(state: ShardState, record: FenceRecord, sequence: Sequence):
 }
 
 function applyTagFloor(state: ShardState, record: TagFloorRecord, sequence: Sequence): void {
-  const { stamps } = running(state, record.namespace, record.kind);
+  const { stamps } = requireNamespace(state, record.namespace, record.kind);
   stamps.raiseFloor(record.tag, record.floor, sequence);
 }
 
@@ -175,8 +180,8 @@ function applyGap(
   record: Extract<DataRecord, { kind: "link-gap" }>,
   { sequence, now }: ApplyContext,
 ): void {
-  const { stamps, soft, counts } = running(state, record.namespace, record.kind);
-  if (record.isSoft) soft.noteGap({ sequence, time: now });
+  const { stamps, soft, counts } = requireNamespace(state, record.namespace, record.kind);
+  if (record.isSoft) soft.recordGap({ sequence, time: now });
   else stamps.applyGap(sequence, record.isVolatile);
   if (state.counts) counts.invalidations++;
 }
@@ -241,16 +246,16 @@ function applyDrop(state: ShardState, { namespace: id }: DropRecord, sequence: S
 function applyGroup(state: ShardState, record: GroupRecord, context: ApplyContext): void {
   const { namespace, changes, dedupe, insync, result } = record;
   const { sequence } = context;
-  const used = running(state, namespace, record.kind);
+  const used = requireNamespace(state, namespace, record.kind);
   const pages = record.kind === "paged-group" ? record.pages : [];
   const { written, inPlace } = planPages(state, used, pages, sequence);
   const sets: NewItem[] = [...written];
   for (const one of changes) if (one.kind === "set") sets.push({ key: one.key, item: one });
   if (sets.length > written.length) state.own(used);
   const { memory } = state;
-  const hasRoom = record.isOwned === true && memory.hasReservedAll(sets, sequence);
+  const isReserved = record.isOwned === true && memory.hasReservedAll(sets, sequence);
   // ⚑ group-fits-whole
-  if (!hasRoom && !memory.reserveAll(sets, sequence)) throw memory.groupTooLarge(sets.length);
+  if (!isReserved && !memory.reserveAll(sets, sequence)) throw memory.groupTooLarge(sets.length);
   if (inPlace.length > 0) editInPlace(state, used, inPlace, sequence);
   // ⚑ step-is-remembered
   if (dedupe !== undefined) state.dedupe.record(dedupe, sequence, insync, result?.slice());
@@ -274,8 +279,8 @@ function applyGroup(state: ShardState, record: GroupRecord, context: ApplyContex
 }
 
 function applySet(state: ShardState, record: SetRecord, context: ApplyContext): void {
-  remember(state, record.dedupe, context.sequence, record.insync);
-  putItem(state, running(state, record.namespace, record.kind), record, context);
+  recordDedupe(state, record.dedupe, context.sequence, record.insync);
+  putItem(state, requireNamespace(state, record.namespace, record.kind), record, context);
 }
 
 function putItem(
@@ -291,8 +296,8 @@ function putItem(
 }
 
 function applyDirty(state: ShardState, record: DirtyRecord, context: ApplyContext): void {
-  remember(state, record.dedupe, context.sequence, true);
-  const namespace = running(state, record.namespace, record.kind);
+  recordDedupe(state, record.dedupe, context.sequence, true);
+  const namespace = requireNamespace(state, record.namespace, record.kind);
   endLoads(state, record, context.sequence);
   const { sequence, now } = context;
   state.put(namespace, record.key, dirtyContent(record, sequence), sequence, now);
@@ -315,7 +320,7 @@ function applyClean(state: ShardState, record: CleanRecord, sequence: Sequence):
   const { namespace: id, items, isDropped } = record;
   for (const { key, version } of items) {
     const row = state.dirty.clean(id, key, version);
-    const item = row === undefined ? none : presentItem(state, id, key);
+    const item = row === undefined ? none : findItem(state, id, key);
     if (row === undefined || item === none) continue;
     const namespace = state.ownerOf(item);
     // ⚑ killed-while-dirty
@@ -335,7 +340,7 @@ function applyDelete(
   { sequence, now }: ApplyContext,
   cause: RemovalCause | undefined,
 ): void {
-  const item = presentItem(state, record.namespace, record.key);
+  const item = findItem(state, record.namespace, record.key);
   if (item !== none) state.notifyRemoval(item, cause, now);
   // ⚑ dirty-survives-invalidation
   if (state.dirty.has(record.namespace, record.key))
@@ -353,7 +358,7 @@ function applySoftenKey(state: ShardState, record: SoftenKeyRecord, context: App
     applyDelete(state, { ...record, kind: "delete" }, context, "deleted");
     return;
   }
-  const item = presentItem(state, record.namespace, record.key);
+  const item = findItem(state, record.namespace, record.key);
   const end = Math.max(context.now, neverFresh + 1) as ShardTime;
   const expiresAt = item === none ? 0 : state.items.expiresAt(item);
   if (item !== none) {
@@ -368,19 +373,19 @@ function applySoftenKey(state: ShardState, record: SoftenKeyRecord, context: App
 }
 
 function applyTouch(state: ShardState, record: TouchRecord, context: ApplyContext): void {
-  remember(state, record.dedupe, context.sequence, false);
+  recordDedupe(state, record.dedupe, context.sequence, false);
   if (state.dirty.touch(record.namespace, record.key, record.expiresAt)) return;
-  const item = presentItem(state, record.namespace, record.key);
+  const item = findItem(state, record.namespace, record.key);
   if (item !== none) state.touch(state.ownerOf(item), item, record.expiresAt);
 }
 
 /** Finds the item that a record refers to; `none` if this replica has already freed it. */
-function presentItem(state: ShardState, id: NamespaceId, key: Uint8Array): Handle {
+function findItem(state: ShardState, id: NamespaceId, key: Uint8Array): Handle {
   const namespace = state.used(id);
   return namespace === undefined ? none : state.find(namespace, key);
 }
 
-function remember(
+function recordDedupe(
   state: ShardState,
   dedupe: Dedupe | undefined,
   sequence: Sequence,
@@ -389,7 +394,7 @@ function remember(
   if (dedupe !== undefined) state.dedupe.record(dedupe, sequence, insync);
 }
 
-function running(state: ShardState, id: NamespaceId, kind: DataRecord["kind"]): Namespace {
+function requireNamespace(state: ShardState, id: NamespaceId, kind: DataRecord["kind"]): Namespace {
   const namespace = state.namespace(id);
   assert(
     namespace !== undefined,

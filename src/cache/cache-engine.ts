@@ -2,13 +2,13 @@
 
 import { assert } from "../base/assert.js";
 import { nextAllowance } from "../compat/allowances.js";
-import { spokenVersions } from "../model/cluster-version.js";
+import { supportedVersions } from "../model/cluster-version.js";
 import type { NamespaceId, Sequence, ShardId, ShardTime } from "../model/ids.js";
 import { itemsFraction } from "../model/memory/room.js";
 import { defaultNamespaceConfig } from "../model/namespace-config.js";
 import type { CacheEngine, ShardStore } from "../model/shard-store.js";
 import type { StepProgram } from "../model/step.js";
-import { type Amount, less, limitsOf, nothing, unlimited } from "./budget/shared-budget.js";
+import { type Amount, limitsOf, subtract, unlimited, zeroAmount } from "./budget/shared-budget.js";
 import { type CacheLimits, type CacheRules, defaultCacheLimits } from "./limits.js";
 import type { ArenaOptions } from "./memory/arena.js";
 import { NodeMemory } from "./node-memory.js";
@@ -41,7 +41,7 @@ export function createCacheEngine(options: CacheEngineOptions = {}): CacheEngine
   const memory = new NodeMemory(options.memory ?? {});
   const { steps } = options;
   const stores = new Map<ShardId, CacheShardStore>();
-  const rules: CacheRules = { clusterVersion: spokenVersions.newest };
+  const rules: CacheRules = { clusterVersion: supportedVersions.newest };
   const holders: (Holder | undefined)[] = [];
   const past = new RetiredCounters();
   /** The items of split and merged stores that have yet to move, oldest first. */
@@ -90,7 +90,7 @@ export function createCacheEngine(options: CacheEngineOptions = {}): CacheEngine
     endOverdrafts: () => memory.budgets.endOverdrafts(),
     curves: memory.samplers,
     reads: memory.reads,
-    readNothing(request) {
+    evaluateEmpty(request) {
       empty ??= emptyStore(options);
       return empty.evaluate({ ...request, namespace: "" }, afterConfig);
     },
@@ -163,8 +163,8 @@ function storeOf(stores: Stores, shard: ShardId): CacheShardStore {
  * from disk may hold all the rest of the namespace.
  */
 function spareOf(stores: Stores, id: NamespaceId, areReplicasAwaited: boolean): Amount {
-  const [share, held] = [{ ...nothing }, { ...nothing }];
-  let limits = nothing;
+  const [share, held] = [{ ...zeroAmount }, { ...zeroAmount }];
+  let limits = zeroAmount;
   for (const store of stores.values()) {
     const view = store.configOf(id);
     if (view === undefined) continue;
@@ -176,7 +176,7 @@ function spareOf(stores: Stores, id: NamespaceId, areReplicasAwaited: boolean): 
     held.bytes += bytes;
     held.items += items;
   }
-  return less(areReplicasAwaited ? limits : share, held);
+  return subtract(areReplicasAwaited ? limits : share, held);
 }
 
 type Stores = ReadonlyMap<ShardId, CacheShardStore>;

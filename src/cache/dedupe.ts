@@ -59,7 +59,7 @@ export class DedupeTable {
   #oldest: Session | undefined;
   #newest: Session | undefined;
   /** The highest request number of each client whose session has expired, in order of expiry. */
-  readonly #forgotten = new Map<string, number>();
+  readonly #expiredClients = new Map<string, number>();
   /** When this replica first saw sessions without a TIME record. Not replicated. */
   #awaitedSince: ShardTime | undefined;
 
@@ -74,7 +74,7 @@ export class DedupeTable {
     const mayBeKnown = session !== undefined && requestSeq <= session.highest;
     const row = mayBeKnown ? session.rows.find(requestSeq) : undefined;
     if (row !== undefined) return { kind: "known", row };
-    const floor = session?.floor ?? this.#forgotten.get(clientId) ?? 0;
+    const floor = session?.floor ?? this.#expiredClients.get(clientId) ?? 0;
     return requestSeq <= Math.max(floor, ackedUpTo) ? expired : fresh;
   }
 
@@ -90,7 +90,7 @@ export class DedupeTable {
   /** @param result the step's result, if it is stored */
   record(dedupe: Dedupe, version: Sequence, insync: boolean, result?: Uint8Array): void {
     const { clientId, requestSeq, ackedUpTo, outcome } = dedupe;
-    const session = this.#sessionOf(clientId) ?? this.#begin(clientId);
+    const session = this.#sessionOf(clientId) ?? this.#openSession(clientId);
     if (session !== this.#newest) {
       this.#unlink(session);
       this.#append(session);
@@ -132,13 +132,13 @@ export class DedupeTable {
     // Sessions are ordered by last activity, so stop at the first that has not expired.
     for (let oldest = this.#oldest; oldest !== undefined; oldest = this.#oldest) {
       if ((oldest.idleSince ?? now) + this.#limits.sessionMs > now) break;
-      this.#forget(oldest);
+      this.#expire(oldest);
     }
   }
 
   clear(): void {
     this.#sessions.clear();
-    this.#forgotten.clear();
+    this.#expiredClients.clear();
     this.#oldest = undefined;
     this.#newest = undefined;
     this.#awaitedSince = undefined;
@@ -146,13 +146,14 @@ export class DedupeTable {
 
   /** The number of live and expired sessions, for tests and invariants. */
   get size(): { readonly sessions: number; readonly forgotten: number } {
-    return { sessions: this.#sessions.size, forgotten: this.#forgotten.size };
+    return { sessions: this.#sessions.size, forgotten: this.#expiredClients.size };
   }
 
   copy(): DedupeTable {
     const table = new DedupeTable(this.#limits);
     for (const session of this.#inOrder()) table.#add({ ...session, rows: session.rows.copy() });
-    for (const [client, highest] of this.#forgotten) table.#forgotten.set(client, highest);
+    for (const [client, highest] of this.#expiredClients)
+      table.#expiredClients.set(client, highest);
     return table;
   }
 
@@ -166,16 +167,16 @@ export class DedupeTable {
   ): DedupeTable {
     const union = new DedupeTable(limits);
     const floorOf = (table: DedupeTable, client: string): number =>
-      table.#sessions.get(client)?.floor ?? table.#forgotten.get(client) ?? 0;
+      table.#sessions.get(client)?.floor ?? table.#expiredClients.get(client) ?? 0;
     const highestFloor = (client: string): number =>
       Math.max(...parts.map(({ table }) => floorOf(table, client)));
     for (const { table } of parts) {
-      for (const client of table.#forgotten.keys())
-        union.#recordEnded(client, highestFloor(client));
+      for (const client of table.#expiredClients.keys())
+        union.#recordExpired(client, highestFloor(client));
     }
     for (const { table, behindMs } of parts) {
       for (const { client, highest, rows } of table.#inOrder()) {
-        const session = union.#sessions.get(client) ?? union.#begin(client);
+        const session = union.#sessions.get(client) ?? union.#openSession(client);
         session.floor = Math.max(session.floor, highestFloor(client));
         session.highest = Math.max(session.highest, session.floor, highest);
         for (const [requestSeq, { outcome, ...row }] of rows.entries()) {
@@ -198,7 +199,9 @@ export class DedupeTable {
         if (out.version >= stepsSince) out.optional(row.result, (into, bytes) => into.bytes(bytes));
       });
     });
-    writer.list([...this.#forgotten], (to, [client, highest]) => to.string(client).varint(highest));
+    writer.list([...this.#expiredClients], (to, [client, highest]) =>
+      to.string(client).varint(highest),
+    );
   }
 
   /**
@@ -208,8 +211,8 @@ export class DedupeTable {
   static decode(reader: Reader, limits: DedupeLimits): DedupeTable {
     const table = new DedupeTable(limits);
     for (const session of reader.list(decodeSession)) table.#add(session);
-    for (const [client, highest] of reader.list(decodeForgotten)) {
-      table.#forgotten.set(client, highest);
+    for (const [client, highest] of reader.list(decodeExpiredClient)) {
+      table.#expiredClients.set(client, highest);
     }
     return table;
   }
@@ -219,10 +222,10 @@ export class DedupeTable {
     return this.#newest?.client === client ? this.#newest : this.#sessions.get(client);
   }
 
-  #begin(client: string): Session {
-    const floor = this.#forgotten.get(client) ?? 0;
-    this.#forgotten.delete(client);
-    if (this.#sessions.size >= this.#limits.clientsMax && this.#oldest) this.#forget(this.#oldest);
+  #openSession(client: string): Session {
+    const floor = this.#expiredClients.get(client) ?? 0;
+    this.#expiredClients.delete(client);
+    if (this.#sessions.size >= this.#limits.clientsMax && this.#oldest) this.#expire(this.#oldest);
     const session = newSession(client, floor, floor);
     this.#add(session);
     return session;
@@ -253,19 +256,19 @@ export class DedupeTable {
     for (let session = this.#oldest; session !== undefined; session = session.newer) yield session;
   }
 
-  #forget(session: Session): void {
+  #expire(session: Session): void {
     const { client } = session;
     this.#sessions.delete(client);
     this.#unlink(session);
     // ⚑ expired-leaves-floor
-    this.#recordEnded(client, Math.max(session.highest, session.floor));
+    this.#recordExpired(client, Math.max(session.highest, session.floor));
   }
 
-  #recordEnded(client: string, highest: number): void {
-    this.#forgotten.set(client, highest);
-    if (this.#forgotten.size <= this.#limits.clientsMax) return;
-    for (const oldest of this.#forgotten.keys()) {
-      this.#forgotten.delete(oldest);
+  #recordExpired(client: string, highest: number): void {
+    this.#expiredClients.set(client, highest);
+    if (this.#expiredClients.size <= this.#limits.clientsMax) return;
+    for (const oldest of this.#expiredClients.keys()) {
+      this.#expiredClients.delete(oldest);
       break;
     }
   }
@@ -302,6 +305,6 @@ function decodeSession(reader: Reader): Session {
   return session;
 }
 
-function decodeForgotten(reader: Reader): [string, number] {
+function decodeExpiredClient(reader: Reader): [string, number] {
   return [reader.string(), reader.varint()];
 }

@@ -4,7 +4,7 @@
 
 import { groupSlice } from "../model/data-record.js";
 import type { NamespaceId } from "../model/ids.js";
-import type { ItemRoom } from "./item/item-room.js";
+import type { ItemAllocator } from "./item/item-allocator.js";
 import type { Reservations } from "./item/reservations.js";
 
 /** An upper bound on the deferred growth of a namespace that rejects writes when full. */
@@ -13,7 +13,7 @@ export type Uncounted = { readonly namespace: NamespaceId; readonly bytes: numbe
 export type DeferredWritesParts = {
   readonly uncounted: Uncounted | undefined;
   /** Holds the record's memory reservations. */
-  readonly room: ItemRoom;
+  readonly room: ItemAllocator;
   /** Whether one of the items has tags. */
   readonly isTagged: boolean;
   /** Stores the change at an index of the record, and returns its size in bytes. */

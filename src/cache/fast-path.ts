@@ -12,7 +12,7 @@ import type { Eviction } from "../model/shard-store.js";
 import { evictionsFor, noEvictions, noItems } from "./budget/budget.js";
 import type { Demand } from "./budget/demand.js";
 import { hasNodeRoom } from "./budget/node-room.js";
-import { nothing } from "./budget/shared-budget.js";
+import { zeroAmount } from "./budget/shared-budget.js";
 import { type Handle, none } from "./eviction/item-access.js";
 import { footprintOf, plainFootprint } from "./footprint.js";
 import { awaitsDeferred } from "./large-groups.js";
@@ -72,7 +72,7 @@ export function decidePlain(state: ShardState, item: PlainItem): readonly Evicti
   const bytes = isTagged
     ? footprintOf({ key: keyLength, value: valueLength, tags, rare: false })
     : plainFootprint(keyLength + valueLength);
-  if (namespace.budget.wanted !== nothing || !namespace.admits(bytes)) return undefined;
+  if (namespace.budget.wanted !== zeroAmount || !namespace.admits(bytes)) return undefined;
   if (awaitsDeferred(state, namespace, bytes)) return undefined;
   const evictions =
     namespace.hasSpare(bytes) && hasNodeRoom(state, namespace, bytes)
@@ -91,7 +91,7 @@ export function decidePlain(state: ShardState, item: PlainItem): readonly Evicti
   const isSameSize = present !== none && !isTagged && state.items.isSameSize(present, item);
   // Making room may move items, so only this handle stays valid.
   item.replaces = isSameSize ? present : none;
-  const isRoom = isSameSize || state.memory.keepRoom(keyLength, item, item.sequence);
+  const isRoom = isSameSize || state.memory.reserve(keyLength, item, item.sequence);
   return isRoom ? evictions : undefined;
 }
 

@@ -85,7 +85,7 @@ function dirtyItemsOf({ state, behindMs }: MergedState): DirtyItems {
       ...row,
       // ⚑ merged-dirty-stays-killed
       isKilled: row.isKilled || isKilled(id, row.key),
-      expiresAt: later(row.expiresAt, behindMs),
+      expiresAt: shiftExpiry(row.expiresAt, behindMs),
       since: (row.since + behindMs) as ShardTime,
     })),
   }));
@@ -102,7 +102,10 @@ function moveItem(item: Handle, { state, behindMs }: MergedState, merged: ShardS
     state.take(item, false);
     return false;
   }
-  return state.transfer(item, merged, true, { behindMs, expiresAt: later(expiresAt, behindMs) });
+  return state.transfer(item, merged, true, {
+    behindMs,
+    expiresAt: shiftExpiry(expiresAt, behindMs),
+  });
 }
 
 /** When an item expires, or became stale; undefined if it is dead. */
@@ -120,6 +123,6 @@ function expiryOf(state: ShardState, namespace: Namespace, item: Handle): ShardT
 }
 
 /** Converts an expiry to the merged shard's clock. A negative entry may expire sooner. */
-function later(expiresAt: ShardTime, behindMs: number): ShardTime {
+function shiftExpiry(expiresAt: ShardTime, behindMs: number): ShardTime {
   return expiresAt <= neverFresh ? expiresAt : ((expiresAt + behindMs) as ShardTime);
 }

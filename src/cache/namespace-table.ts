@@ -135,7 +135,7 @@ export class NamespaceTable {
       this.#countIdle(id, 1);
     } else used.configure(view);
     if (isNewGeneration) this.invalidate(id, at);
-    this.#name(view);
+    this.#indexName(view);
   }
 
   /**
@@ -162,7 +162,7 @@ export class NamespaceTable {
     namespace.setPrimary(this.#isPrimary, this.#mayEvict);
     namespace.counts.invalidations = this.#idle.get(namespace.id)?.invalidations ?? 0;
     if (this.#isPrimary) namespace.moveTo(this.#budgets().of(namespace.id));
-    this.#forgetIdle(namespace.id);
+    this.#removeIdle(namespace.id);
     this.#used.set(namespace.id, namespace);
     this.#recent = undefined;
   }
@@ -206,7 +206,7 @@ export class NamespaceTable {
     const view = this.view(id);
     const used = this.#used.get(id);
     if (used !== undefined) this.#leaveBudget(used);
-    this.#forgetIdle(id);
+    this.#removeIdle(id);
     this.#used.delete(id);
     this.#recent = undefined;
     if (view !== undefined) this.removeName(view);
@@ -261,7 +261,7 @@ export class NamespaceTable {
   rebuildNames(): void {
     this.#byName.clear();
     this.#hasDuplicateNames = false;
-    for (const view of this.views()) this.#name(view);
+    for (const view of this.views()) this.#indexName(view);
   }
 
   /** Removes a dropped namespace's name, which may now belong to another one. */
@@ -284,7 +284,7 @@ export class NamespaceTable {
     if (sign < 0) this.#budgets().release(budget, idle.view.config.maxItems > 0);
   }
 
-  #forgetIdle(id: NamespaceId): void {
+  #removeIdle(id: NamespaceId): void {
     this.#countIdle(id, -1);
     this.#idle.delete(id);
   }
@@ -296,7 +296,7 @@ export class NamespaceTable {
     this.#budgets().release(budget, used.config.maxItems > 0);
   }
 
-  #name(view: ResolvedNamespace): void {
+  #indexName(view: ResolvedNamespace): void {
     const other = this.#byName.get(view.name);
     if (other !== undefined && other.id !== view.id) this.#hasDuplicateNames = true;
     if (other === undefined || other.id <= view.id) this.#byName.set(view.name, view);

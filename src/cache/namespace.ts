@@ -76,7 +76,7 @@ export class Namespace {
   #settings: ResolvedNamespace;
   /** False for explicitly chosen policies, which are applied exactly. */
   #maySample: boolean;
-  #chance = 0;
+  #randomState = 0;
   #isPrimary = false;
   #mayEvict = true;
   /** The estimated share of items awaiting transfer, as charged to the budget. */
@@ -296,8 +296,8 @@ export class Namespace {
 
   /** Whether an invalidation has affected values with this stamp and these tags. */
   isOutdated(stamp: number, tags: readonly string[]): boolean {
-    const isKilled = stamp < this.stamps.newest && this.stamps.tooLateFor(stamp, tags) !== 0;
-    return isKilled || this.soft.of(stamp, tags) !== undefined;
+    const isInvalidated = stamp < this.stamps.newest && this.stamps.staleBy(stamp, tags) !== 0;
+    return isInvalidated || this.soft.of(stamp, tags) !== undefined;
   }
 
   /** Estimates the effect of a different size, while this replica is the primary. */
@@ -315,12 +315,12 @@ export class Namespace {
   /** Notifies the policy that an item was read or replaced. */
   recordUse(item: Handle): void {
     const { held, share } = this.budget;
-    const isMany = this.#maySample && this.items >= sampledItemsMin;
-    const isUnderused = isMany && held.bytes < underusedFraction * share.bytes;
+    const maySample = this.#maySample && this.items >= sampledItemsMin;
+    const isUnderused = maySample && held.bytes < underusedFraction * share.bytes;
     if (isUnderused && (share.items === 0 || held.items < underusedFraction * share.items)) {
       // Sample randomly, so that a periodic access pattern cannot hide a key.
-      this.#chance = (Math.imul(this.#chance, 0x2c9277b5) + 0x2c564b05) | 0;
-      if (this.#chance >>> 27 !== 0) return;
+      this.#randomState = (Math.imul(this.#randomState, 0x2c9277b5) + 0x2c564b05) | 0;
+      if (this.#randomState >>> 27 !== 0) return;
     }
     this.order.hit(item);
   }

@@ -206,24 +206,25 @@ export class NodeMemory {
   }
 
   /** Reserves memory for the next item. Returns false if out of memory. */
-  keepRoom(key: number, item: ItemContent, version: Sequence): boolean {
+  reserve(key: number, item: ItemContent, version: Sequence): boolean {
     const { room } = this.layout;
     const content = this.layout.contentOf(key, item, version);
-    const isRetained = room.reserve(content) || this.#makeRoom(() => room.reserve(content));
-    return isRetained || this.#recordFull();
+    const isReserved = room.reserve(content) || this.#compactUntil(() => room.reserve(content));
+    return isReserved || this.#recordFull();
   }
 
   /** Reserves memory for all of the next items or for none. Returns false if out of memory. */
   reserveAll(items: readonly NewItem[], version: Sequence): boolean {
     const [only] = items;
     if (items.length === 1 && only !== undefined) {
-      return this.keepRoom(only.key.length, only.item, version);
+      return this.reserve(only.key.length, only.item, version);
     }
     const { room } = this.layout;
     room.release();
     for (const { key, item } of items) {
       const content = this.layout.contentOf(key.length, item, version);
-      if (room.reserveMore(content) || this.#makeRoom(() => room.reserveMore(content))) continue;
+      if (room.reserveMore(content) || this.#compactUntil(() => room.reserveMore(content)))
+        continue;
       room.release();
       return this.#recordFull();
     }
@@ -249,7 +250,7 @@ export class NodeMemory {
     const item = this.layout.create(owner, key, fields, version);
     if (item !== none) return item;
     const create = () => this.layout.create(owner, key, fields, version);
-    return this.#createLate(create, key.length + fields.value.length);
+    return this.#compactAndCreate(create, key.length + fields.value.length);
   }
 
   /** Stores a slice of the items of large records. Returns false if there was nothing to do. */
@@ -288,13 +289,13 @@ export class NodeMemory {
   }
 
   /** Writes a new item of this many bytes after compacting memory. @throws {OutOfMemory} */
-  #createLate(create: () => Handle, bytes: number): Handle {
+  #compactAndCreate(create: () => Handle, bytes: number): Handle {
     let item: Handle = none;
     const isCreated = () => {
       item = create();
       return item !== none;
     };
-    if (this.#makeRoom(isCreated)) return item;
+    if (this.#compactUntil(isCreated)) return item;
     this.#recordFull();
     throw new OutOfMemory(`out of memory: cannot allocate an item of ${bytes} bytes`);
   }
@@ -347,9 +348,9 @@ export class NodeMemory {
    * Compacts memory until `fits` succeeds. When memory is short, this is worth the pause. Returns
    * false if it never fitted.
    */
-  #makeRoom(fits: () => boolean): boolean {
-    for (let pushes = 0; this.#forceStep(); pushes++)
-      if (pushes < forcedStepsMax && fits()) return true;
+  #compactUntil(fits: () => boolean): boolean {
+    for (let steps = 0; this.#forceStep(); steps++)
+      if (steps < forcedStepsMax && fits()) return true;
     return fits();
   }
 

@@ -35,7 +35,7 @@ export class OutcomeRows {
   #hasResults = false;
   /** An upper bound of the request numbers, and whether some are out of order. */
   #highest = 0;
-  #isMixed = false;
+  #isUnordered = false;
 
   /** The number of rows. */
   get size(): number {
@@ -69,9 +69,9 @@ export class OutcomeRows {
     const numbers = this.#numbers;
     if (this.#hasResults) this.#dropResultsUpTo(requestSeq);
     while (numbers.length > 0 && numbers.at(0) <= requestSeq) numbers.drop(rowLength);
-    if (!this.#isMixed) return;
+    if (!this.#isUnordered) return;
     // Rows may be out of numeric order, so move every surviving row to the end.
-    this.#isMixed = false;
+    this.#isUnordered = false;
     this.#highest = 0;
     for (let left = this.size; left > 0; left--) {
       if (numbers.at(0) > requestSeq) {
@@ -113,7 +113,7 @@ export class OutcomeRows {
 
   #record(requestSeq: number): void {
     if (requestSeq > this.#highest) this.#highest = requestSeq;
-    else this.#isMixed = true;
+    else this.#isUnordered = true;
   }
 
   #push(first: number, second: number, third: number): void {

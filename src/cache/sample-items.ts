@@ -40,7 +40,7 @@ export function* sampleItems(
     const stratum = { namespace, quota: quota.small, items: [] };
     strata.push(stratum);
     if (namespace.items > fewItems || !namespace.order.isListable) walked.set(namespace, stratum);
-    else yield* takeAt(state, stratum, evenlyOf(state, namespace, quota.small), now);
+    else yield* describeAt(state, stratum, sampleEvenly(state, namespace, quota.small), now);
     samples.set(id, yield* sampleLarge(state, namespace, quota, now));
   }
   yield* walk(state, walked, looksMax, now);
@@ -77,7 +77,7 @@ function* walk(
 }
 
 /** The hashes of about `count` small items, spread evenly over the eviction order. */
-function evenlyOf(state: ShardState, namespace: Namespace, count: number): number[] {
+function sampleEvenly(state: ShardState, namespace: Namespace, count: number): number[] {
   const small: Handle[] = [];
   namespace.order.visitAll((item) => {
     if (state.items.bytes(item) < largeItemBytes) small.push(item);
@@ -92,7 +92,7 @@ function evenlyOf(state: ShardState, namespace: Namespace, count: number): numbe
 }
 
 /** Describes the items at these hashes that still exist. */
-function* takeAt(
+function* describeAt(
   state: ShardState,
   { namespace, items }: Omit<Stratum, "quota">,
   hashes: readonly number[],
@@ -134,15 +134,15 @@ function* sampleLarge(
     if (scanned % scannedPerStep === 0) yield;
   }
   const top = new Set(largest.map(({ hash }) => hash));
-  const [named, others]: [SampledItem[], SampledItem[]] = [[], []];
-  yield* takeAt(state, { namespace, items: named }, [...top], now);
+  const [topItems, others]: [SampledItem[], SampledItem[]] = [[], []];
+  yield* describeAt(state, { namespace, items: topItems }, [...top], now);
   const rest = drawn.filter((hash) => !top.has(hash));
-  yield* takeAt(state, { namespace, items: others }, rest, now);
+  yield* describeAt(state, { namespace, items: others }, rest, now);
   const total = { items: sizes.size, bytes: namespace.large.bytes };
-  if (others.length === 0) return weighted(named, total);
-  total.items -= named.length;
-  for (const { size } of named) total.bytes -= size;
-  return [...named, ...weighted(others, total)];
+  if (others.length === 0) return weighted(topItems, total);
+  total.items -= topItems.length;
+  for (const { size } of topItems) total.bytes -= size;
+  return [...topItems, ...weighted(others, total)];
 }
 
 /** Weights a sample so that it represents this many items and bytes. */

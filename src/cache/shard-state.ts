@@ -192,7 +192,7 @@ export class ShardState {
   }
 
   /** Rebuilds the name index. If namespaces share a name, the newest wins. */
-  nameNamespaces(): void {
+  rebuildNames(): void {
     this.namespaces.rebuildNames();
   }
 
@@ -234,7 +234,7 @@ export class ShardState {
    * The highest sequence that a miss depends on: a delete in the key's bucket, or the record that
    * invalidated the current item. Keys in the same bucket may wait needlessly, which is safe.
    */
-  revealedByMiss(namespace: Namespace, hash: number, present: Handle): Sequence {
+  missDependency(namespace: Namespace, hash: number, present: Handle): Sequence {
     const deleted = this.deletedAt(hash);
     if (present === none) return deleted;
     const softened = namespace.softenedBy(present)?.sequence ?? 0;
@@ -349,7 +349,7 @@ export class ShardState {
   take(item: Handle, evicted: boolean): void {
     const namespace = this.ownerOf(item);
     if (!this.isPage(namespace, item)) namespace.order.remove(item, evicted);
-    this.#leave(namespace, item);
+    this.#unlink(namespace, item);
     this.items.free(item);
   }
 
@@ -434,15 +434,15 @@ export class ShardState {
     to.#timesOf(version, item).record(version, writtenAt);
     if (!isPage) from.order.transfer(item, namespace.order);
     // The item stays on the same nodes, whichever shard has it.
-    const [accounts, theirs] = [this.accounts, to.accounts];
+    const [accounts, targetAccounts] = [this.accounts, to.accounts];
     this.accounts = noAccounts;
     to.accounts = noAccounts;
-    this.#leave(from, item);
+    this.#unlink(from, item);
     if (retimed !== undefined) this.items.setExpiresAt(item, retimed.expiresAt);
     this.items.setOwner(item, isPage ? namespace.pageOwner : namespace.owner);
-    to.#enter(namespace, item, hash, removedAt);
+    to.#link(namespace, item, hash, removedAt);
     this.accounts = accounts;
-    to.accounts = theirs;
+    to.accounts = targetAccounts;
     if (pages !== undefined) to.pages.claim(namespace, pages, this.items.key(item));
     return true;
   }
@@ -463,7 +463,7 @@ export class ShardState {
       namespace.stamps.load(stamps);
       namespace.soft.load(soft);
     }
-    this.nameNamespaces();
+    this.rebuildNames();
     this.expirations.load(from.expirations.through, from.expirations.passedAt);
     this.keyStamps.copy(from.keyStamps);
     this.tags.inherit(from.tags);
@@ -601,13 +601,13 @@ export class ShardState {
     else this.own(namespace);
     const owner = isPage ? namespace.pageOwner : namespace.owner;
     const item = this.memory.create(owner, key, fields, version);
-    this.#enter(namespace, item, hash);
+    this.#link(namespace, item, hash);
     if (fields.pages !== undefined) this.pages.claim(namespace, fields.pages, key);
     return item;
   }
 
   /** @param removedAt see {@link PageGroups.addPage} */
-  #enter(namespace: Namespace, item: Handle, hash: number, removedAt?: Sequence): void {
+  #link(namespace: Namespace, item: Handle, hash: number, removedAt?: Sequence): void {
     this.index.add(hash, item, this.items.endsAt(item));
     if (this.isPage(namespace, item)) {
       this.pages.addPage(namespace, this.items.key(item), removedAt);
@@ -617,7 +617,7 @@ export class ShardState {
     this.#countPersistent(namespace, this.#persistentBytes(item));
   }
 
-  #leave(namespace: Namespace, item: Handle): void {
+  #unlink(namespace: Namespace, item: Handle): void {
     const hash = this.items.keyHash(item);
     this.index.remove(hash, item);
     if (this.isPage(namespace, item)) {

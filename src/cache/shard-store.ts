@@ -30,7 +30,7 @@ import {
   type KeyName,
   type KeyPage,
   type KeyQuery,
-  type LoadRight,
+  type LeaseAvailability,
   type MutationRequest,
   type NamespaceChoice,
   type PickedItems,
@@ -71,7 +71,7 @@ import { checkState, itemsAt } from "./shard-queries.js";
 import { ShardState, type StateBasis } from "./shard-state.js";
 import { encodeTables, loadTables } from "./tables-codec.js";
 import { WaitingItems } from "./waiting-items.js";
-import { copyOf, hottestOf, keysFrom, namesFrom, pick, walkFrom } from "./walk.js";
+import { copyOf, hottestOf, keysFrom, pick, summariesFrom, walkFrom } from "./walk.js";
 import { evaluate } from "./write/evaluate.js";
 import { mayRenewTo } from "./write/renewal.js";
 
@@ -127,7 +127,7 @@ export class CacheShardStore implements ShardStore {
   read(id: NamespaceId, key: Uint8Array, now: ShardTime, out: ReadResult): boolean {
     const namespace = this.#state.namespace(id);
     if (namespace === undefined || isPageKey(key)) {
-      out.reveals = noSequence;
+      out.dependsOn = noSequence;
       return false;
     }
     const hash = hash32(key, namespace.seed);
@@ -172,7 +172,7 @@ export class CacheShardStore implements ShardStore {
     const state = this.#state;
     if (item === none || !state.isLive(namespace, item, now)) {
       // ⚑ miss-waits-for-copies
-      out.reveals = state.revealedByMiss(namespace, hash >>> 0, item);
+      out.dependsOn = state.missDependency(namespace, hash >>> 0, item);
       namespace.countMiss(hash >>> 0, now);
       return false;
     }
@@ -239,7 +239,7 @@ export class CacheShardStore implements ShardStore {
     return this.#state.leases.size > 0;
   }
 
-  loadRight(name: KeyName, now: ShardTime, leaseMs: number): LoadRight {
+  loadRight(name: KeyName, now: ShardTime, leaseMs: number): LeaseAvailability {
     const { leases } = this.#state;
     const hash = hashOf(name.namespace, name.key);
     const lease = leases.at(hash);
@@ -305,7 +305,7 @@ export class CacheShardStore implements ShardStore {
       default:
     }
     if (record.kind === "drop") this.#past.forget(record.namespace);
-    if (record.kind === "invalidate-tag") this.#forgetTags(sequence % tagsPerCheck === 0);
+    if (record.kind === "invalidate-tag") this.#pruneTags(sequence % tagsPerCheck === 0);
     if (!mayExceedBudget(record)) return;
     // The primary may have freed more dead items than this replica so far.
     const namespace = this.#state.used(record.namespace);
@@ -323,7 +323,7 @@ export class CacheShardStore implements ShardStore {
 
   sweep(acked: Sequence, max: number): number {
     // The tags of other shards displace this one's, even if it logs nothing.
-    if (this.#state.memory.tags.size > this.#state.memory.tagsMax) this.#forgetTags(false);
+    if (this.#state.memory.tags.size > this.#state.memory.tagsMax) this.#pruneTags(false);
     this.#state.skips.trim();
     return this.#sweeper.sweep(acked, max);
   }
@@ -414,7 +414,7 @@ export class CacheShardStore implements ShardStore {
   ): { readonly items: readonly RetainedItem[]; readonly to: number } {
     return this.#aside === undefined
       ? { items: [], to: walkEnd }
-      : namesFrom(this.#aside, from, max);
+      : summariesFrom(this.#aside, from, max);
   }
 
   restoreItem(hash: number): boolean {
@@ -442,7 +442,7 @@ export class CacheShardStore implements ShardStore {
 
   keys(id: NamespaceId, from: number, query: KeyQuery, now: ShardTime): KeyPage {
     const namespace = this.#state.used(id);
-    if (namespace === undefined) return { entries: [], to: walkEnd, reveals: noSequence };
+    if (namespace === undefined) return { entries: [], to: walkEnd, dependsOn: noSequence };
     return keysFrom(this.#state, namespace, from, query, now);
   }
 
@@ -645,7 +645,7 @@ export class CacheShardStore implements ShardStore {
    * Drops the stamps of tags that are no longer needed. A stamp is needed while any item that it
    * invalidated remains. With too many tags, the items are checked sooner.
    */
-  #forgetTags(mayExpedite: boolean): void {
+  #pruneTags(mayExpedite: boolean): void {
     if (this.#state.floors.areNeeded) return;
     const { tags, memory, limits, index, namespaces } = this.#state;
     const tagsMax = Math.min(limits.tagsRememberedMax, memory.tagsMax);
@@ -653,7 +653,7 @@ export class CacheShardStore implements ShardStore {
     if (through === 0) return;
     // Without the stamp, an invalidated item would be revived.
     if (this.#sweeper.clearedTo >= through) {
-      tags.forget(through, (id, stamp) => namespaces.get(id)?.stamps.recordForgotten(stamp));
+      tags.forget(through, (id, stamp) => namespaces.get(id)?.stamps.recordDiscarded(stamp));
     } else if (mayExpedite && (tags.size > tagsMax || memory.tags.size > memory.tagsMax)) {
       const own = Math.min(tagsMax, Math.max(tags.size, ownTagsMin));
       const part = tagsPerCheck / (own * spareTagsFraction);

@@ -9,7 +9,7 @@ import type { ResolvedNamespace } from "../model/shard-store.js";
  * The number of configs interned per namespace. They differ with a shard's slot count, and during
  * changes.
  */
-const retained = 4;
+const viewsMax = 4;
 
 export class SharedViews {
   /** For each namespace, the latest first. */
@@ -21,7 +21,7 @@ export class SharedViews {
     const equal = existing?.find((one) => one === view || isEqual(one, view));
     if (equal !== undefined) return equal;
     if (existing === undefined) this.#add(view);
-    else if (existing.unshift(view) > retained) existing.pop();
+    else if (existing.unshift(view) > viewsMax) existing.pop();
     return view;
   }
 

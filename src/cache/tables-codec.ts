@@ -13,7 +13,7 @@ import {
   struct,
   type ValueOf,
 } from "../base/shape.js";
-import { spokenVersions } from "../model/cluster-version.js";
+import { supportedVersions } from "../model/cluster-version.js";
 import { namespaceSettings } from "../model/data-record.js";
 import type { NamespaceId, Sequence, ShardTime } from "../model/ids.js";
 import type { NamespaceChoice } from "../model/shard-store.js";
@@ -118,7 +118,7 @@ function exportedValuesOf({ limits, dirty }: ShardState, ids: readonly Namespace
 
 /** The part that is equal on all replicas, in a canonical order. */
 export function encodeSharedTables(state: ShardState): Uint8Array {
-  const writer = new Writer(1024).at(spokenVersions.newest);
+  const writer = new Writer(1024).at(supportedVersions.newest);
   const tables = tablesWith(sharedNamespace, state.limits.dedupe);
   tables.write(writer, { ...valuesOf(state), namespaces: state.present(), durable: state.durable });
   return writer.finish();
@@ -185,5 +185,5 @@ function loadNamespaces(state: ShardState, tables: readonly NamespaceTables[]): 
     for (const { text, stamp } of tags) state.tags.learn(namespace, text, stamp);
     namespace.soft.load(soft);
   }
-  state.nameNamespaces();
+  state.rebuildNames();
 }

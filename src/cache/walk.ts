@@ -28,7 +28,7 @@ const itemsMax = 512;
 /** The number of items read from the index at a time. A chunk of large items needs few. */
 const itemsPerCheck = 64;
 
-const everything: HeldRange = { to: walkEnd, isHeld: () => false };
+const fullRange: HeldRange = { to: walkEnd, isHeld: () => false };
 
 /** The maximum number of dead items that one chunk skips, since each must be checked. */
 const deadMax = 1024;
@@ -41,10 +41,10 @@ class RunWriter {
   #length = 0;
   isFull = false;
 
-  constructor(state: ShardState, maxBytes: number, room: Uint8Array | undefined) {
+  constructor(state: ShardState, maxBytes: number, buffer: Uint8Array | undefined) {
     this.#state = state;
     this.#maxBytes = maxBytes;
-    this.#writer = new Writer(room);
+    this.#writer = new Writer(buffer);
   }
 
   add(namespace: Namespace, item: Handle): void {
@@ -78,11 +78,11 @@ export function walkFrom(
   state: ShardState,
   from: number,
   maxBytes: number,
-  { to: end, isHeld }: HeldRange = everything,
-  room?: Uint8Array,
+  { to: end, isHeld }: HeldRange = fullRange,
+  buffer?: Uint8Array,
   withDead = false,
 ): WalkChunk {
-  const run = new RunWriter(state, maxBytes, room);
+  const run = new RunWriter(state, maxBytes, buffer);
   const skipped: number[] = [];
   const range: Handle[] = [];
   let dead = 0;
@@ -113,10 +113,10 @@ export function walkSome(
   state: ShardState,
   from: number,
   maxBytes: number,
-  room: Uint8Array | undefined,
+  buffer: Uint8Array | undefined,
   isWanted: (namespace: Namespace, item: Handle) => boolean,
 ): WalkChunk {
-  const run = new RunWriter(state, maxBytes, room);
+  const run = new RunWriter(state, maxBytes, buffer);
   const range: Handle[] = [];
   let last: number | undefined;
   let to = from;
@@ -140,9 +140,9 @@ export function pick(
   state: ShardState,
   hashes: readonly number[],
   maxBytes: number,
-  room?: Uint8Array,
+  buffer?: Uint8Array,
 ): PickedItems {
-  const run = new RunWriter(state, maxBytes, room);
+  const run = new RunWriter(state, maxBytes, buffer);
   const range: Handle[] = [];
   let taken = 0;
   for (const hash of hashes) {
@@ -159,7 +159,7 @@ export function pick(
 }
 
 /** Lists the hash, version and expiry of the items from a hash on, omitting hash collisions. */
-export function namesFrom(
+export function summariesFrom(
   state: ShardState,
   from: number,
   max: number,
@@ -195,7 +195,7 @@ export function keysFrom(
   const entries: { key: Uint8Array; head: Uint8Array }[] = [];
   const range: Handle[] = [];
   const { items } = state;
-  let reveals = 0 as Sequence;
+  let dependsOn = 0 as Sequence;
   let to = from;
   for (let scanned = 0; to < walkEnd && scanned < looks; scanned += Math.max(1, range.length)) {
     to = state.range(to, range, looks - scanned);
@@ -207,10 +207,10 @@ export function keysFrom(
       const { source, start, length } = items;
       entries.push({ key, head: source.slice(start, start + Math.min(length, headBytes)) });
       // ⚑ scan-waits-for-copies
-      if (items.insync(item) && items.version(item) > reveals) reveals = items.version(item);
+      if (items.insync(item) && items.version(item) > dependsOn) dependsOn = items.version(item);
     }
   }
-  return { entries, to, reveals };
+  return { entries, to, dependsOn };
 }
 
 function startsWith(key: Uint8Array, prefix: Uint8Array): boolean {

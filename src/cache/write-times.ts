@@ -21,12 +21,12 @@ export class WriteTimes {
 
   /** Records the write time of a sequence. */
   record(sequence: Sequence, time: ShardTime): void {
-    const whole = Math.floor(time);
+    const timeMs = Math.floor(time);
     const last = this.#count - 1;
     const at = last < 0 || sequence >= this.#sequences[last]! ? last : this.#find(sequence);
-    if (at >= 0 && this.#times[at] === whole) return;
-    if (at >= 0 && this.#sequences[at] === sequence) this.#times[at] = whole;
-    else this.#insert(at + 1, sequence, whole);
+    if (at >= 0 && this.#times[at] === timeMs) return;
+    if (at >= 0 && this.#sequences[at] === sequence) this.#times[at] = timeMs;
+    else this.#insert(at + 1, sequence, timeMs);
   }
 
   /** When the record was written. */

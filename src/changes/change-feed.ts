@@ -16,7 +16,7 @@ type Transaction = {
   hidden: Targets;
   isVisible: boolean;
   /** Targets for the second invalidation, once the replicas have the transaction. */
-  readonly kept: Targets | undefined;
+  readonly retained: Targets | undefined;
   /** The targets seen so far, while they are few. Each covers all later changes to that target. */
   named: Targets | undefined;
   /** The number of targets in each namespace. */
@@ -58,9 +58,9 @@ export class ChangeFeed {
   /** The item counts of the namespaces that the last transaction changes. */
   readonly #items = new Map<string, number>();
   #awaitedItems: string | undefined;
-  /** All batches up to this id are acknowledged. Later acknowledged ones are in `#early`. */
+  /** All batches up to this id are acknowledged. Later acknowledged ones are in `#ackedAhead`. */
   #received = 0;
-  readonly #early = new Set<number>();
+  readonly #ackedAhead = new Set<number>();
   readonly #hasSuccessors: boolean;
   #confirmed: LogPosition;
   /**
@@ -170,9 +170,9 @@ export class ChangeFeed {
     const transaction = this.#transactions.at(-1);
     if (transaction === undefined || transaction.end !== undefined) return;
     if (transaction.covered.has(namespace)) return;
-    if (transaction.kept !== undefined) {
-      add(transaction.kept);
-      transaction.kept.limitTo(retainedMax);
+    if (transaction.retained !== undefined) {
+      add(transaction.retained);
+      transaction.retained.limitTo(retainedMax);
     }
     const { named } = transaction;
     if (named !== undefined) {
@@ -210,7 +210,7 @@ export class ChangeFeed {
       transaction.named = undefined;
     }
     this.#read = end;
-    this.#settle();
+    this.#advanceConfirmed();
   }
 
   /** Advances to this WAL position, before which there are no further changes. */
@@ -221,7 +221,7 @@ export class ChangeFeed {
     if (last?.id === undefined && last !== undefined) last.end = end;
     else this.#push(undefined, end);
     this.#read = end;
-    this.#settle();
+    this.#advanceConfirmed();
   }
 
   /** Handles a snapshot from the primary database. */
@@ -238,7 +238,7 @@ export class ChangeFeed {
       this.#hidden -= hidden.size;
       if (hidden.size > 0) transaction.batch = this.#send(hidden);
     }
-    this.#settle();
+    this.#advanceConfirmed();
   }
 
   /** Records a database replica's replay position. */
@@ -261,17 +261,25 @@ export class ChangeFeed {
 
   /** Records that the cache has acknowledged a batch. */
   received({ id }: Batch): void {
-    this.#early.add(id);
-    while (this.#early.delete(this.#received + 1)) this.#received++;
-    this.#settle();
+    this.#ackedAhead.add(id);
+    while (this.#ackedAhead.delete(this.#received + 1)) this.#received++;
+    this.#advanceConfirmed();
   }
 
   #push(id: number | undefined, end: LogPosition | undefined): void {
-    const kept = this.#replicas.length === 0 || id === undefined ? undefined : new Targets();
+    const retained = this.#replicas.length === 0 || id === undefined ? undefined : new Targets();
     const isVisible = id === undefined;
     const named = id === undefined ? undefined : new Targets();
     const seen = { named, counts: new Map<string, number>(), covered: new Set<string>() };
-    this.#transactions.push({ id, hidden: new Targets(), isVisible, kept, end, batch: 0, ...seen });
+    this.#transactions.push({
+      id,
+      hidden: new Targets(),
+      isVisible,
+      retained,
+      end,
+      batch: 0,
+      ...seen,
+    });
   }
 
   /**
@@ -279,7 +287,7 @@ export class ChangeFeed {
    */
   #cover(transaction: Transaction, namespace: string): void {
     transaction.covered.add(namespace);
-    transaction.kept?.addWhole(namespace);
+    transaction.retained?.addWhole(namespace);
     // Until the transaction is visible, readers may reload the old rows ⚑.
     // ⚑ cover-what-is-visible
     if (!transaction.isVisible) {
@@ -309,7 +317,7 @@ export class ChangeFeed {
   }
 
   /** Advances the confirmed position past all fully processed transactions. */
-  #settle(): void {
+  #advanceConfirmed(): void {
     const hasReceipt = (batch: number): boolean => {
       // The database discards confirmed WAL. If the worker then crashed before the invalidation was
       // acknowledged, the old value would stay in the cache forever ⚑.
@@ -317,11 +325,11 @@ export class ChangeFeed {
       return this.#received >= batch;
     };
     let done = 0;
-    for (const { end, hidden, batch, kept } of this.#transactions) {
+    for (const { end, hidden, batch, retained } of this.#transactions) {
       if (end === undefined || hidden.size > 0 || !hasReceipt(batch)) break;
       done++;
       // ⚑ replicas-need-a-second-time
-      const again = kept ?? new Targets();
+      const again = retained ?? new Targets();
       for (const replica of this.#replicas) replica.add(end, again);
       this.#invalidated = end;
       if (this.#replicas.length === 0) this.#confirmed = end;

@@ -31,11 +31,11 @@ export function addOutdated(to: Targets, mapping: TableMapping, change: RowChang
       to.addWhole(namespace);
     }
     // No item has a longer key or tag.
-    if (isBetween(rowKey, limits.keyBytesMax)) to.addKey(namespace, rowKey);
-    for (const tag of rowTags) if (isBetween(tag, limits.tagBytesMax)) to.addTag(namespace, tag);
+    if (isValidName(rowKey, limits.keyBytesMax)) to.addKey(namespace, rowKey);
+    for (const tag of rowTags) if (isValidName(tag, limits.tagBytesMax)) to.addTag(namespace, tag);
   }
 }
 
-function isBetween(name: string | null | undefined, bytesMax: number): name is string {
+function isValidName(name: string | null | undefined, bytesMax: number): name is string {
   return typeof name === "string" && name !== "" && utf8Length(name) <= bytesMax;
 }

@@ -3,8 +3,8 @@
 // name.
 
 /** Visibility levels: not yet visible, visible on the primary, or also visible on replicas. */
-export const reaches = { hidden: 0, visible: 1, everywhere: 2 } as const;
-export type Reach = (typeof reaches)[keyof typeof reaches];
+export const visibility = { hidden: 0, visible: 1, everywhere: 2 } as const;
+export type Visibility = (typeof visibility)[keyof typeof visibility];
 
 /**
  * - read: use the current schema snapshot from now on
@@ -19,12 +19,12 @@ export type WatchFacts = {
   /** Whether the catalogue differs from the snapshot used to decode changes. */
   readonly isChanged: boolean;
   /** Which readers see all transactions that began before that snapshot. */
-  readonly reach: Reach;
+  readonly reach: Visibility;
   /**
    * The visibility level when the namespaces were last invalidated for the snapshot; undefined
    * means never.
    */
-  readonly cleared: Reach | undefined;
+  readonly cleared: Visibility | undefined;
   /** Whether the slot's name matches the snapshot, or the slot is temporary. */
   readonly isNamed: boolean;
 };
@@ -39,7 +39,7 @@ export function nextWatchStep({ isChanged, reach, cleared, isNamed }: WatchFacts
   // Earlier transactions may become visible later, and no stream reports them ⚑.
   // ⚑ clear-what-is-visible
   if (cleared < reach) return "clear";
-  if (reach < reaches.everywhere) return "wait";
+  if (reach < visibility.everywhere) return "wait";
   return isNamed ? "rest" : "name";
 }
 

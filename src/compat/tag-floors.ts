@@ -48,12 +48,12 @@ export class TagFloors<Owner> {
   }
 
   /** How many tags one request may invalidate. */
-  get tagsAtOnceMax(): number {
+  get batchTagsMax(): number {
     return this.areNeeded ? this.#tagsMax : Number.POSITIVE_INFINITY;
   }
 
   /** Returns records that evict the oldest stamps, so that these tags fit in the table. */
-  makeRoom(owner: Owner, tags: readonly string[]): TagFloorRecord[] {
+  evictionsFor(owner: Owner, tags: readonly string[]): TagFloorRecord[] {
     if (!this.areNeeded) return [];
     let excess = this.#tags.size - this.#tagsMax;
     const spared = new Set<Sequence>();

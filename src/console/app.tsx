@@ -61,7 +61,7 @@ function currentPage(): Page {
 function App() {
   const [, redraw] = useReducer((count: number) => count + 1, 0);
   const [page, setPage] = useState(currentPage);
-  const [prompt, setQuestion] = useState<ConfirmPrompt>();
+  const [prompt, setPrompt] = useState<ConfirmPrompt>();
   const [policy, setPolicy] = useState<NamespaceView>();
   useEffect(() => {
     let isDue = false;
@@ -74,10 +74,10 @@ function App() {
         redraw(undefined as never);
       });
     };
-    const turn = (): void => setPage(currentPage());
-    addEventListener("hashchange", turn);
+    const onHashChange = (): void => setPage(currentPage());
+    addEventListener("hashchange", onHashChange);
     draw();
-    return () => removeEventListener("hashchange", turn);
+    return () => removeEventListener("hashchange", onHashChange);
   }, []);
   const { welcome } = views;
   const act = link.act.bind(link);
@@ -108,10 +108,10 @@ function App() {
         {state.kind === "sign-in" ? (
           <SignIn why={link.hasToken ? state.why : ""} onToken={(token) => link.signIn(token)} />
         ) : (
-          <Content page={page} onConfirm={setQuestion} onPolicy={setPolicy} />
+          <Content page={page} onConfirm={setPrompt} onPolicy={setPolicy} />
         )}
       </main>
-      {prompt && <Confirm {...{ prompt, act }} onClose={() => setQuestion(undefined)} />}
+      {prompt && <Confirm {...{ prompt, act }} onClose={() => setPrompt(undefined)} />}
       {policy && welcome && (
         <PolicyForm
           {...{ namespace: policy, settings: welcome.settings, act }}

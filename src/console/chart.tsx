@@ -19,7 +19,7 @@ export type ChartProps = {
 };
 
 export function Chart({ title, values, secondary, text, max, stepMs }: ChartProps) {
-  const [hovered, setPointed] = useState<number>();
+  const [hovered, setHovered] = useState<number>();
   const present = [...values, ...(secondary?.values ?? [])].filter((one) => one !== null);
   const top = Math.max(max ?? 0, ...present) * 1.08 || 1;
   const at = hovered === undefined ? undefined : Math.min(hovered, values.length - 1);
@@ -44,9 +44,9 @@ export function Chart({ title, values, secondary, text, max, stepMs }: ChartProp
         onPointerMove={(event) => {
           const box = event.currentTarget.getBoundingClientRect();
           const share = (event.clientX - box.left) / box.width;
-          setPointed(Math.max(0, Math.round(share * (values.length - 1))));
+          setHovered(Math.max(0, Math.round(share * (values.length - 1))));
         }}
-        onPointerLeave={() => setPointed(undefined)}
+        onPointerLeave={() => setHovered(undefined)}
       >
         <path class="area" d={pathOf(values, x, top, true)} />
         {secondary && <path class="beside" d={pathOf(secondary.values, x, top, false)} />}

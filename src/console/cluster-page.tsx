@@ -26,14 +26,14 @@ type ClusterPageProps = {
 export function ClusterPage(props: ClusterPageProps) {
   const { nodes, shards, traffic, operations, events, mayOperate, onConfirm } = props;
   const [chosen, setChosen] = useState<Choice>();
-  const [hovered, setPointed] = useState<number>();
+  const [hovered, setHovered] = useState<number>();
   const [shard, setShard] = useState(0);
   const layout = nodes.map(({ id, region, zone }) => `${id} ${region} ${zone}`).join();
   // Node statistics change every second, but colours depend only on names and locations.
   // biome-ignore lint/correctness/useExhaustiveDependencies: `layout` is derived from the nodes
   const colourOf = useMemo(() => coloursOf(nodes), [layout]);
   const silent = new Set(nodes.flatMap(({ id, answers }) => (answers ? [] : [id])));
-  const update = (
+  const activity = (
     <>
       {operations.length > 0 && <Operations operations={operations} />}
       {events !== null && (
@@ -58,7 +58,7 @@ export function ClusterPage(props: ClusterPageProps) {
             <Ring
               {...{ shards, colourOf, chosen, shard: hovered }}
               onShard={(one) => {
-                setPointed(one);
+                setHovered(one);
                 if (one !== undefined) setShard(one);
               }}
             />
@@ -68,7 +68,7 @@ export function ClusterPage(props: ClusterPageProps) {
               onFailOver={mayOperate ? (one) => onConfirm(failOver(one)) : undefined}
             />
           </section>
-          {isLarge && update}
+          {isLarge && activity}
         </div>
         <div class="column">
           <section class="card" aria-labelledby="nodes">
@@ -78,7 +78,7 @@ export function ClusterPage(props: ClusterPageProps) {
               onDrain={mayOperate ? (one) => onConfirm(drain(one)) : undefined}
             />
           </section>
-          {!isLarge && update}
+          {!isLarge && activity}
         </div>
       </div>
     </>

@@ -20,7 +20,7 @@ export type ConfirmPrompt = {
 export type Act = (action: Action) => Promise<Done>;
 
 /** Adds a random request id, so that a retry on another node is deduplicated. */
-function newRequestId(request: ActionRequest): Action {
+function withRequestId(request: ActionRequest): Action {
   const bytes = crypto.getRandomValues(new Uint8Array(16));
   const requestId = [...bytes].map((byte) => byte.toString(16).padStart(2, "0")).join("");
   return { ...request, requestId } as Action;
@@ -77,7 +77,7 @@ function useAction(act: Act) {
   const [state, setState] = useState({ isBusy: false, error: "" });
   const run = async (request: ActionRequest): Promise<boolean> => {
     setState({ isBusy: true, error: "" });
-    const { error } = await act(newRequestId(request));
+    const { error } = await act(withRequestId(request));
     setState({ isBusy: false, error: error?.message ?? "" });
     return error === undefined;
   };
@@ -122,10 +122,10 @@ export function PolicyForm({
 }) {
   // The initial values and version, so that a concurrent change is not silently overwritten.
   const [base] = useState({ config, version });
-  const [wanted, setWanted] = useState<Readonly<Record<string, string>>>({});
+  const [edits, setEdits] = useState<Readonly<Record<string, string>>>({});
   const [isChecked, setIsChecked] = useState(false);
   const { isBusy, error, run } = useAction(act);
-  const changes = Object.entries(wanted).filter(([key, value]) => value !== base.config[key]);
+  const changes = Object.entries(edits).filter(([key, value]) => value !== base.config[key]);
   const request = { kind: "set-policy", namespace: name, version: base.version } as const;
   const submit = async (): Promise<void> => {
     const isDone = await run({
@@ -155,8 +155,8 @@ export function PolicyForm({
             <SettingField
               key={setting.name}
               setting={setting}
-              value={wanted[setting.name] ?? base.config[setting.name] ?? ""}
-              onInput={(value) => setWanted({ ...wanted, [setting.name]: value })}
+              value={edits[setting.name] ?? base.config[setting.name] ?? ""}
+              onInput={(value) => setEdits({ ...edits, [setting.name]: value })}
             />
           ))}
         </div>

@@ -23,14 +23,14 @@ export function MemoryPage({
 }) {
   const [chosen, setChosen] = useState<string>();
   const [prefix, setPrefix] = useState("");
-  const [wanted, setWanted] = useState("");
+  const [filter, setFilter] = useState("");
   const all = useReport(query, "", "");
   const listed = typeof all === "object" ? all.namespaces : [];
   const shown = listed.find(({ name }) => name === chosen) ?? listed[0];
   const needsOwn = shown !== undefined && (prefix !== "" || (!shown.contents && shown.items > 0));
   const own = useReport(query, needsOwn ? shown.name : undefined, prefix);
   if (typeof all !== "object") return <Waiting why={all} />;
-  const matching = listed.filter(({ name }) => name.includes(wanted));
+  const matching = listed.filter(({ name }) => name.includes(filter));
   const detail = !needsOwn ? shown : typeof own === "object" ? own.namespaces[0] : undefined;
   const choose = (name: string): void => {
     setChosen(name);
@@ -54,8 +54,8 @@ export function MemoryPage({
             type="search"
             placeholder={`Search ${listed.length} namespaces`}
             aria-label="Find a namespace"
-            value={wanted}
-            onInput={(event) => setWanted(event.currentTarget.value)}
+            value={filter}
+            onInput={(event) => setFilter(event.currentTarget.value)}
           />
         )}
         <Namespaces namespaces={matching.slice(0, namespacesMax)} {...{ shown, choose }} />

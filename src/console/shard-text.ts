@@ -8,15 +8,15 @@ export function shardText(
   { primary, copies, joining, serves }: ShardView,
   silent: ReadonlySet<string>,
 ): string {
-  const answering = (nodes: readonly string[]) => nodes.filter((node) => !silent.has(node));
-  const [there, coming] = [answering(copies), answering(joining)];
+  const responsive = (nodes: readonly string[]) => nodes.filter((node) => !silent.has(node));
+  const [backups, syncing] = [responsive(copies), responsive(joining)];
   const unresponsive = [...copies, ...joining].filter((node) => silent.has(node));
   const served = serves ? `is served by ${primary}` : `is waiting for its primary ${primary}`;
   const parts = [primary === null ? "has no primary" : served];
-  if (there.length > 0) {
-    parts.push(`, with ${plural(there.length, "backup")} on ${there.join(", ")}`);
+  if (backups.length > 0) {
+    parts.push(`, with ${plural(backups.length, "backup")} on ${backups.join(", ")}`);
   }
-  if (coming.length > 0) parts.push(`; ${coming.join(", ")} ${areOrIs(coming)} catching up`);
+  if (syncing.length > 0) parts.push(`; ${syncing.join(", ")} ${areOrIs(syncing)} catching up`);
   if (unresponsive.length > 0) {
     parts.push(`; ${unresponsive.join(", ")} ${areOrIs(unresponsive)} unreachable`);
   }

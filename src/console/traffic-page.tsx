@@ -18,9 +18,9 @@ export function TrafficPage({
   readonly traffic: TrafficLog;
   readonly onPolicy: (namespace: NamespaceView) => void;
 }) {
-  const [wanted, setWanted] = useState("");
+  const [filter, setFilter] = useState("");
   const matching = namespaces
-    .filter(({ name }) => name.includes(wanted))
+    .filter(({ name }) => name.includes(filter))
     .map((namespace) => ({ namespace, series: traffic.of(namespace.name) }))
     .sort((a, b) => (latest(b.series.rate) ?? 0) - (latest(a.series.rate) ?? 0));
   const hidden = matching.length - cardsMax;
@@ -32,8 +32,8 @@ export function TrafficPage({
           type="search"
           placeholder={`Search ${namespaces.length} namespaces`}
           aria-label="Find a namespace"
-          value={wanted}
-          onInput={(event) => setWanted(event.currentTarget.value)}
+          value={filter}
+          onInput={(event) => setFilter(event.currentTarget.value)}
         />
       )}
       {matching.slice(0, cardsMax).map(({ namespace, series }) => (

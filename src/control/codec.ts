@@ -2,7 +2,7 @@
 // snapshot. Each begins with its format number.
 
 import { DecodeError } from "../base/binary.js";
-import { type ClusterVersion, spokenVersions } from "../model/cluster-version.js";
+import { type ClusterVersion, supportedVersions } from "../model/cluster-version.js";
 import { VersionedFormat } from "../model/versioned-format.js";
 import {
   type CommandResult,
@@ -21,7 +21,7 @@ const stateFormat = new VersionedFormat("a control state", 1, storedState);
 
 /** The cluster version needed to read an entry's data or a snapshot's state. */
 export function versionNeeded(bytes: Uint8Array): ClusterVersion {
-  return bytes[0] ?? spokenVersions.oldest;
+  return bytes[0] ?? supportedVersions.oldest;
 }
 
 /**
@@ -30,7 +30,7 @@ export function versionNeeded(bytes: Uint8Array): ClusterVersion {
  */
 export function encodeLoggedCommand(
   logged: LoggedCommand,
-  version: ClusterVersion = spokenVersions.oldest,
+  version: ClusterVersion = supportedVersions.oldest,
 ): Uint8Array {
   return commandFormat.encode(logged, versionToWrite(logged.command, version));
 }
@@ -42,7 +42,7 @@ export function decodeLoggedCommand(bytes: Uint8Array): LoggedCommand {
 
 export function encodeCommandResult(
   result: CommandResult,
-  version: ClusterVersion = spokenVersions.oldest,
+  version: ClusterVersion = supportedVersions.oldest,
 ): Uint8Array {
   return resultFormat.encode(result, version);
 }

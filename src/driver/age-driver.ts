@@ -2,7 +2,7 @@
 // are (PROTOCOL §9). It sends one request per node: five times a second while there are
 // bounded-staleness reads or a home region, and otherwise once a second.
 
-import { after, type Instant, isSameBeat, longAgo } from "../base/time.js";
+import { after, type Instant, isSameInterval, longAgo } from "../base/time.js";
 import type { ControlState } from "../control/state/control-state.js";
 import type { NodeId, ShardId } from "../model/ids.js";
 import { holdersOf, type Member, sameMember } from "../model/shard-map.js";
@@ -73,9 +73,9 @@ export class AgeDriver {
       this.#updateFromMap();
       const { regions } = this.#options;
       // ⚑ other-regions-are-asked
-      const onRequest = new Set([...this.#primaries, ...regions.remoteVoters]);
-      regions.recordPolls(onRequest, now);
-      for (const node of onRequest) this.#poll(node);
+      const targets = new Set([...this.#primaries, ...regions.remoteVoters]);
+      regions.recordPolls(targets, now);
+      for (const node of targets) this.#poll(node);
     }
     this.#expedited.clear();
   }
@@ -88,7 +88,7 @@ export class AgeDriver {
   #isDue(now: Instant): boolean {
     if (this.isUsed(now)) return now >= after(this.#requestedAt, pollMs);
     // Poll in the same tick as the heartbeats of idle replicas.
-    return !isSameBeat(this.#requestedAt, now, contactMs);
+    return !isSameInterval(this.#requestedAt, now, contactMs);
   }
 
   /** Accepts another node's request, and responds at the end of the turn. */

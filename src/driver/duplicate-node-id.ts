@@ -72,7 +72,7 @@ export class DuplicateNodeIds {
     this.#options = options;
     const { node, calls, holdsLease, isLeaving } = options;
     const { transport } = node.ports;
-    transport.onPeerConnect((peer, others) => this.#receive(peer, others));
+    transport.onPeerConnect((peer, others) => this.#onPeerConnect(peer, others));
     transport.onAdmission?.((by, admission) => this.#onAdmission(by, admission));
     calls.serve("process", ({ reply }) => {
       const { process = "", address } = node;
@@ -113,12 +113,12 @@ export class DuplicateNodeIds {
     if (record === undefined || record.state === "GONE") return undefined;
     const process = processOf(command.bootId);
     const { id: node, incarnation } = record;
-    const isOver =
+    const isPredecessorDead =
       process === processOf(record.bootId) ||
       command.sealed?.incarnation === incarnation ||
       (command.storeId === record.storeId && this.#isAtRegisteredAddress(record, process));
     // ⚑ living-process-stays
-    if (isOver || !this.#options.mayLive({ node, incarnation })) return undefined;
+    if (isPredecessorDead || !this.#options.mayLive({ node, incarnation })) return undefined;
     const reason = `duplicate node id: ${node} may still be running at ${record.address}`;
     return { ok: false, index: 0, code: "CONFLICT", message: reason };
   }
@@ -138,7 +138,7 @@ export class DuplicateNodeIds {
     );
   }
 
-  #receive(peer: PeerProcess, others: readonly PeerProcess[]): Admission {
+  #onPeerConnect(peer: PeerProcess, others: readonly PeerProcess[]): Admission {
     // Other clusters may use the same ids and still connect to this address, so ignore their
     // advertised addresses.
     // ⚑ founder-looks-where-it-was-told
@@ -157,12 +157,12 @@ export class DuplicateNodeIds {
     const duplicates = others.filter((other) => other.process !== "");
     if (process === "" || isRegistered || duplicates.length === 0) return "welcome";
     const now = this.#now();
-    const silenceMs = fullLease(this.#options.state().settings);
-    const conflict = this.#conflictOf(process, { now, silenceMs });
+    const timeoutMs = fullLease(this.#options.state().settings);
+    const conflict = this.#conflictOf(process, { now, silenceMs: timeoutMs });
     if (conflict.refusal !== undefined) return { refusal: conflict.refusal };
     const { unansweredSince: since = now } = conflict;
     // ⚑ silent-namesake-goes
-    if (now >= after(since, silenceMs)) return "welcome";
+    if (now >= after(since, timeoutMs)) return "welcome";
     this.#probe(peer, conflict);
     return "later";
   }
@@ -215,7 +215,7 @@ export class DuplicateNodeIds {
       return;
     }
     if (typeof admission === "object") {
-      this.#end(admission.refusal);
+      this.#exitAsDuplicate(admission.refusal);
       return;
     }
     this.#conflictReports.delete(by);
@@ -225,7 +225,7 @@ export class DuplicateNodeIds {
     this.#observations.set(by, [...observations, { process, address }].slice(-observationsMax));
   }
 
-  #end(refusal: string): void {
+  #exitAsDuplicate(refusal: string): void {
     const { node, holdsLease, onFatal } = this.#options;
     // The sender did not know yet that this process has replaced the other one.
     if (holdsLease()) return;

@@ -36,18 +36,18 @@ export class IndirectProbeDriver {
     const { term, round, withinMs, nodes } = query;
     const reached: Member[] = [self];
     const others = nodes.filter((node) => node !== self.node);
-    let open = others.length;
+    let pending = others.length;
     const notify = (): void => {
       const { incarnation } = self;
       send(leader, { kind: "hearing-answer", term, round, incarnation, heard: reached });
     };
-    if (open === 0) notify();
+    if (pending === 0) notify();
     const deadline = after(now, withinMs);
     for (const to of others) {
       const { decode } = presence;
       calls.call({ to, method: "present", payload: emptyPayload, deadline, decode }, (outcome) => {
         if (outcome.kind === "answered") reached.push({ node: to, ...outcome.answer });
-        if (--open === 0) notify();
+        if (--pending === 0) notify();
       });
     }
   }

@@ -12,19 +12,19 @@ import type { Clock } from "../ports/clock.js";
 type Kind = "call" | "answer";
 
 /** Larger payloads must be split into parts. */
-export const wholeMessageBytesMax = limits.messageBytesMax - 1024;
+export const unsplitBytesMax = limits.messageBytesMax - 1024;
 const partBytes = 256 * 1024;
 const partsInFlight = 8;
 const partMs = 5000;
 /** The limit on the total size of buffered messages in each direction. */
-const heldBytesMax = 256 * 1024 * 1024;
+const bufferedBytesMax = 256 * 1024 * 1024;
 
 const part = message(
   struct({
     id: counter(),
     kind: word<Kind>(["call", "answer"]),
     offset: counter(),
-    total: within(0, heldBytesMax),
+    total: within(0, bufferedBytesMax),
     bytes,
   }),
 );
@@ -34,12 +34,12 @@ export type LargeMessagesOptions = {
   /** Sends a part, and reports whether the peer has responded. */
   readonly call: (
     part: { readonly to: NodeId; readonly payload: Uint8Array; readonly deadline: Instant },
-    done: (isAnswered: boolean) => void,
+    done: (isAcked: boolean) => void,
   ) => void;
   readonly deliver: (from: NodeId, kind: Kind, payload: Uint8Array) => void;
 };
 
-type Incoming = { readonly whole: Uint8Array; received: number; until: Instant };
+type Incoming = { readonly data: Uint8Array; received: number; until: Instant };
 
 export class LargeMessages {
   readonly #options: LargeMessagesOptions;
@@ -56,15 +56,15 @@ export class LargeMessages {
    * @param id unique among this node's messages
    * @param onLoss called once if the message may not arrive, possibly synchronously
    */
-  send(to: NodeId, id: number, kind: Kind, whole: Uint8Array, onLoss: () => void): boolean {
+  send(to: NodeId, id: number, kind: Kind, data: Uint8Array, onLoss: () => void): boolean {
     const { clock, call } = this.#options;
-    const total = whole.length;
-    if (this.#outgoingBytes + total > heldBytesMax) return false;
+    const total = data.length;
+    if (this.#outgoingBytes + total > bufferedBytesMax) return false;
     this.#outgoingBytes += total;
     let [offset, lanes] = [0, partsInFlight];
     let isLost = false;
-    const next = (isAnswered: boolean): void => {
-      if (!isAnswered && !isLost) {
+    const next = (isAcked: boolean): void => {
+      if (!isAcked && !isLost) {
         isLost = true;
         onLoss();
       }
@@ -72,9 +72,9 @@ export class LargeMessages {
         if (--lanes === 0) this.#outgoingBytes -= total;
         return;
       }
-      const some = whole.subarray(offset, offset + partBytes);
-      const payload = part.encode({ id, kind, offset, total, bytes: some }, some.length + 64);
-      offset += some.length;
+      const chunk = data.subarray(offset, offset + partBytes);
+      const payload = part.encode({ id, kind, offset, total, bytes: chunk }, chunk.length + 64);
+      offset += chunk.length;
       call({ to, payload, deadline: after(clock.now(), partMs) }, next);
     };
     for (let lane = 0; lane < partsInFlight; lane++) next(true);
@@ -83,18 +83,18 @@ export class LargeMessages {
 
   /** @throws {DecodeError} when the part or the whole message is malformed */
   receive(from: NodeId, payload: Uint8Array, reply: (payload: Uint8Array) => void): void {
-    const { id, kind, offset, total, bytes: some } = part.decode(payload);
+    const { id, kind, offset, total, bytes: chunk } = part.decode(payload);
     const name = `${id} ${from}`;
     const incoming =
       this.#incoming.get(name) ?? (offset === 0 ? this.#begin(name, total) : undefined);
-    if (incoming?.received !== offset || offset + some.length > incoming.whole.length) return;
-    incoming.whole.set(some, offset);
-    incoming.received += some.length;
+    if (incoming?.received !== offset || offset + chunk.length > incoming.data.length) return;
+    incoming.data.set(chunk, offset);
+    incoming.received += chunk.length;
     incoming.until = after(this.#options.clock.now(), partMs);
     reply(emptyBytes);
-    if (incoming.received < incoming.whole.length) return;
+    if (incoming.received < incoming.data.length) return;
     this.#incoming.delete(name);
-    this.#options.deliver(from, kind, incoming.whole);
+    this.#options.deliver(from, kind, incoming.data);
   }
 
   /** Drops incomplete messages that have timed out. */
@@ -104,10 +104,10 @@ export class LargeMessages {
 
   #begin(name: string, total: number): Incoming | undefined {
     let held = total;
-    for (const { whole } of this.#incoming.values()) held += whole.length;
-    if (held > heldBytesMax) return undefined;
+    for (const { data } of this.#incoming.values()) held += data.length;
+    if (held > bufferedBytesMax) return undefined;
     const until = after(this.#options.clock.now(), partMs);
-    const incoming = { whole: new Uint8Array(total), received: 0, until };
+    const incoming = { data: new Uint8Array(total), received: 0, until };
     this.#incoming.set(name, incoming);
     return incoming;
   }

@@ -117,11 +117,11 @@ export class LeaseDriver {
       const old = before.shards[shard.id];
       if (old === shard) continue;
       if (!sameMember(shard.primary, this.#options.self)) this.#waits.lost(shard.id);
-      else if (old?.epoch !== shard.epoch) this.#take(shard, now);
+      else if (old?.epoch !== shard.epoch) this.#beginTakeover(shard, now);
     }
   }
 
-  #take(shard: Shard, now: Instant): void {
+  #beginTakeover(shard: Shard, now: Instant): void {
     this.#waits.begin(shard, now);
     // An early heartbeat lets the leader report sooner how much of the wait is left.
     if (shard.takeover === "fenced") this.expedite();

@@ -118,13 +118,13 @@ export class NodeDriver {
     if (stored.snapshot !== undefined) this.#restore(stored.snapshot);
     const { self, calls, machine } = this;
     const [raft, state] = [this.#raft, () => this.state];
-    const asking = { self, calls, clock, state, leader: () => this.leader };
+    const common = { self, calls, clock, state, leader: () => this.leader };
     const propose = (command: Command) => this.#submitInternal(command, true);
-    const does = { propose, wake: () => this.#wake() };
-    this.voters = new VoterChanges({ ...asking, node: options, raft, ...does });
-    this.#bootstrap = new BootstrapDriver({ ...asking, node: options, raft, recovered, onFatal });
+    const actions = { propose, wake: () => this.#wake() };
+    this.voters = new VoterChanges({ ...common, node: options, raft, ...actions });
+    this.#bootstrap = new BootstrapDriver({ ...common, node: options, raft, recovered, onFatal });
     this.#duplicates = new DuplicateNodeIds({
-      ...asking,
+      ...common,
       node: options,
       isBootstrapping: (peer) => this.#isBootstrappingWith(peer),
       holdsLease: () => this.holdsLease(),
@@ -138,7 +138,7 @@ export class NodeDriver {
     this.upgrade = new ClusterUpgrade({ ...options, self, raft, machine, transport });
     this.#leaderDriver = this.#newLeaderDriver();
     this.#submitter = new Submitter({
-      ...asking,
+      ...common,
       raft: this.#raftDriver,
       machine,
       timers,
@@ -589,8 +589,8 @@ export class NodeDriver {
     if (process === undefined) return;
     const { serveAfter, origins = [] } = confirmation;
     // Nothing waits for a confirmation that only prolongs the lease of an idle node.
-    const isPlain = serveAfter.length + origins.length === 0;
-    const isRoutine = this.#ticker.pace !== "busy" && isPlain && process.leases.isHeld();
+    const isRenewalOnly = serveAfter.length + origins.length === 0;
+    const isRoutine = this.#ticker.pace !== "busy" && isRenewalOnly && process.leases.isHeld();
     const isRenewed = process.leases.confirm(confirmation, now);
     if (isRoutine) return;
     if (isRenewed) process.shards.leaseRenewed();
@@ -670,10 +670,10 @@ export class NodeDriver {
     if (this.#leaving) this.#process.leases.leave();
     this.options.ports.logger.info("registered with the cluster", { incarnation });
     // This process is new, so it needs the whole state, not only the last change.
-    const nothing: ControlState = { ...before, shards: [], namespaces: new Map() };
+    const emptyState: ControlState = { ...before, shards: [], namespaces: new Map() };
     this.#restart.read(this.#process.shards, state);
-    this.#process.leases.reconfigure(state, nothing, now);
-    this.#process.shards.reconfigure(state, nothing, now);
+    this.#process.leases.reconfigure(state, emptyState, now);
+    this.#process.shards.reconfigure(state, emptyState, now);
   }
 
   /** Submits the node's own commands. Retryable commands get a request id. */

@@ -37,7 +37,7 @@ export class Pacing {
   readonly #listeners: TickListener[] = [];
   readonly #waiters: (() => boolean)[] = [];
   /** Whether any listener returned "again", and the longest tick delay since then. */
-  #isWatched = false;
+  #hasPendingWork = false;
   #lateMs: Duration = 0;
   /** The settings from which Raft's current timing was derived. */
   #timedFor: Pick<Settings, "leaseMs" | "home"> & { readonly mayIdle: boolean };
@@ -62,9 +62,9 @@ export class Pacing {
   }
 
   callListeners(now: Instant): void {
-    this.#isWatched = false;
+    this.#hasPendingWork = false;
     for (const listener of this.#listeners) {
-      if (listener(now, this.#lateMs) === "again") this.#isWatched = true;
+      if (listener(now, this.#lateMs) === "again") this.#hasPendingWork = true;
     }
     this.#lateMs = 0;
   }
@@ -86,7 +86,8 @@ export class Pacing {
     if (process?.shards.isIdle !== true || leaving || leader === undefined) return "busy";
     if (state.inProgress.size > 0 || calls.isAwaited) return "busy";
     for (const isWaiting of this.#waiters) if (isWaiting()) return "busy";
-    const isUsed = this.#isWatched || hotKeys.busy > idleUtilizationMax || process.ages.isUsed(now);
+    const isUsed =
+      this.#hasPendingWork || hotKeys.busy > idleUtilizationMax || process.ages.isUsed(now);
     // Origin permits are piggybacked on heartbeats and confirmations, which then must not be
     // delayed.
     const mayWait = this.#mayBeQuiet && process.leases.wasHeld && !process.origins.areBudgeted;

@@ -9,7 +9,7 @@ import { limits } from "../model/limits.js";
 import type { Clock } from "../ports/clock.js";
 import type { Identity } from "../ports/identity.js";
 import type { PeerTransport } from "../ports/peer-transport.js";
-import { LargeMessages, wholeMessageBytesMax } from "./large-messages.js";
+import { LargeMessages, unsplitBytesMax } from "./large-messages.js";
 import { LossNotices, lossNoticesSince } from "./loss-notices.js";
 
 /**
@@ -184,7 +184,7 @@ export class PeerCalls {
 
   /** @param id the id of the call being sent or responded to */
   #send(to: NodeId, kind: "call" | "answer", id: number, payload: Uint8Array): boolean {
-    if (payload.length <= wholeMessageBytesMax) {
+    if (payload.length <= unsplitBytesMax) {
       return this.#transport.send(to, "bulk", { kind, payload });
     }
     return this.#large.send(to, ++this.#lastId, kind, payload, () => {
@@ -210,8 +210,8 @@ export class PeerCalls {
   }
 
   /** Registers a method's handler. */
-  serve(method: CallMethod, server: CallHandler): void {
-    this.#handlers.set(method, server);
+  serve(method: CallMethod, handler: CallHandler): void {
+    this.#handlers.set(method, handler);
   }
 
   /** Calls a peer. Calls `done` exactly once, at the deadline at the latest. */
@@ -252,13 +252,13 @@ export class PeerCalls {
     const id = reader.varint();
     const method = methods[reader.u8()];
     const remaining = reader.varint();
-    const server = method === undefined ? undefined : this.#handlers.get(method);
-    if (server === undefined) return;
+    const handler = method === undefined ? undefined : this.#handlers.get(method);
+    if (handler === undefined) return;
     const reply = (response: Uint8Array): void => {
       const writer = new Writer(response.length + 12).varint(id).raw(response);
       if (!this.#send(from, "answer", id, writer.finishPooled())) this.#notices.add(from, id);
     };
-    server({ from, payload: reader.raw(reader.remaining), remaining, reply });
+    handler({ from, payload: reader.raw(reader.remaining), remaining, reply });
   }
 
   /** Handles a peer's "answer" message. @throws {DecodeError} when it is malformed */

@@ -22,7 +22,7 @@ export type RegionWatchOptions = {
 export class RegionWatch {
   readonly #options: RegionWatchOptions;
   /** The nodes in other regions that are polled regularly. */
-  #requested: ReadonlySet<NodeId> = new Set();
+  #polled: ReadonlySet<NodeId> = new Set();
   /** When each node was first polled since its last response; absent if it has responded since. */
   readonly #unansweredSince = new Map<NodeId, Instant>();
   /** Whether another region has ever responded: at first there may be no cluster yet. */
@@ -56,10 +56,10 @@ export class RegionWatch {
 
   /** Records that these nodes are being polled. */
   recordPolls(nodes: Iterable<NodeId>, now: Instant): void {
-    this.#requested = new Set([...nodes].filter((node) => this.isRemote(node)));
+    this.#polled = new Set([...nodes].filter((node) => this.isRemote(node)));
     for (const node of this.#unansweredSince.keys())
-      if (!this.#requested.has(node)) this.#unansweredSince.delete(node);
-    for (const node of this.#requested)
+      if (!this.#polled.has(node)) this.#unansweredSince.delete(node);
+    for (const node of this.#polled)
       if (!this.#unansweredSince.has(node)) this.#unansweredSince.set(node, now);
   }
 
@@ -87,8 +87,7 @@ export class RegionWatch {
 
   #areOtherRegionsDown(now: Instant): boolean {
     if (!this.#hasContact || this.#options.state().settings.home === "") return false;
-    if (this.#requested.size === 0 || this.#unansweredSince.size < this.#requested.size)
-      return false;
+    if (this.#polled.size === 0 || this.#unansweredSince.size < this.#polled.size) return false;
     for (const since of this.#unansweredSince.values())
       if (now - since < unreachableMsMin) return false;
     return true;

@@ -51,7 +51,7 @@ export class Registration {
     options: NodeOptions,
     submitter: Submitter,
     machine: ControlMachine,
-    requested: {
+    sources: {
       /** The voters of the control plane, as far as this node knows. */
       readonly voters: () => readonly GroupMember[];
       /** Whether this node is a voter of the control plane now. */
@@ -61,10 +61,10 @@ export class Registration {
       readonly sealed?: () => SealedReplicas | undefined;
     },
   ) {
-    this.#sealed = requested.sealed;
-    this.#voters = requested.voters;
-    this.#votes = requested.votes;
-    this.#knowsLeader = requested.knowsLeader;
+    this.#sealed = sources.sealed;
+    this.#voters = sources.voters;
+    this.#votes = sources.votes;
+    this.#knowsLeader = sources.knowsLeader;
     this.#options = options;
     this.#submitter = submitter;
     this.#machine = machine;

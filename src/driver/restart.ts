@@ -52,9 +52,9 @@ export class Restart {
 
   /** The checkpointed replicas, if they belong to this cluster, for the registration. */
   replicasOf(cluster: ClusterId | undefined): SealedReplicas | undefined {
-    const left = this.#previous;
+    const previous = this.#previous;
     // A node without a Raft log may not know its cluster yet; the store ID also identifies it.
-    return cluster === undefined || left?.clusterId === cluster ? left?.copies : undefined;
+    return cluster === undefined || previous?.clusterId === cluster ? previous?.copies : undefined;
   }
 
   /** The last record of a checkpointed replica that is still being read. For checkers. */
@@ -66,17 +66,17 @@ export class Restart {
   /** Loads the checkpointed replicas that this process registered into the shard table. */
   read(shards: ShardTable, state: ControlState): void {
     const { checkpoints, clock, logger } = this.#ports;
-    const left = this.#previous;
-    if (left === undefined || checkpoints === undefined) return;
+    const previous = this.#previous;
+    if (previous === undefined || checkpoints === undefined) return;
     const awaited = this.#awaited(shards.self, state);
     if (awaited.length === 0) {
       this.#previous = undefined;
-      const isForeign = left.clusterId !== state.clusterId;
+      const isForeign = previous.clusterId !== state.clusterId;
       const reason = isForeign ? "it belongs to another cluster" : "it is outdated";
       logger.info("shutdown checkpoint ignored", { reason });
       return;
     }
-    const downtimeMs = Math.floor(clock.wall() - left.wall);
+    const downtimeMs = Math.floor(clock.wall() - previous.wall);
     if (downtimeMs < 0) {
       logger.warn("the clock moved backwards during the downtime; expiring all items with a TTL");
     }
@@ -122,8 +122,8 @@ export class Restart {
       });
       if (error === undefined) checkpoints.discard?.();
       if (partial === 0) return;
-      const why = error?.message ?? reader.shortage ?? "the checkpoint was cut short";
-      logger.warn("some evictable items were not restored", { shards: partial, reason: why });
+      const cause = error?.message ?? reader.shortage ?? "the checkpoint was cut short";
+      logger.warn("some evictable items were not restored", { shards: partial, reason: cause });
     });
   }
 
@@ -178,13 +178,13 @@ export class Restart {
     const wall = clock.wall();
     // Stopping empties the stores. A replica written after that must not be recorded as complete ⚑.
     // ⚑ emptied-copy-is-not-kept
-    const isCutShort = (): boolean => clock.now() >= deadline || shards.isStopped;
+    const isAborted = (): boolean => clock.now() >= deadline || shards.isStopped;
     const isOrdered = state.clusterVersion >= unevictableFirstSince;
     const format = isOrdered ? formats.unevictableFirst : formats.byShard;
     let whole = 0;
     /** Returns whether all parts were written. */
     function* untilDeadline(some: Generator<Uint8Array>): Generator<Uint8Array, boolean> {
-      while (!isCutShort()) {
+      while (!isAborted()) {
         const next = some.next();
         if (next.done === true) return true;
         yield next.value;
@@ -224,9 +224,10 @@ export class Restart {
     const { checkpoints, logger } = this.#ports;
     let reason = checkpoints?.damage;
     try {
-      const left = checkpoints?.summary && checkpointSummary.decode(checkpoints.summary);
-      if (left !== undefined && Object.values(formats).includes(left.format)) return left;
-      if (left !== undefined) reason = "it was written by an incompatible release";
+      const previous = checkpoints?.summary && checkpointSummary.decode(checkpoints.summary);
+      if (previous !== undefined && Object.values(formats).includes(previous.format))
+        return previous;
+      if (previous !== undefined) reason = "it was written by an incompatible release";
     } catch (error) {
       reason = String(error);
     }
@@ -251,7 +252,7 @@ export class Restart {
  * expires.
  */
 function withDowntime(replica: RestoredReplica, downtimeMs: number): RestoredReplica {
-  const passed = downtimeMs < 0 ? limits.ttlMsMax : downtimeMs;
-  const time = (replica.time + passed) as ShardTime;
-  return { ...replica, time, outageMs: (replica.outageMs ?? 0) + passed };
+  const elapsedMs = downtimeMs < 0 ? limits.ttlMsMax : downtimeMs;
+  const time = (replica.time + elapsedMs) as ShardTime;
+  return { ...replica, time, outageMs: (replica.outageMs ?? 0) + elapsedMs };
 }

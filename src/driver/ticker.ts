@@ -7,7 +7,7 @@ import {
   type Duration,
   earlier,
   type Instant,
-  isSameBeat,
+  isSameInterval,
   later,
   longAgo,
 } from "../base/time.js";
@@ -89,7 +89,7 @@ export class Ticker {
     const tickAt = this.#dueAt(now);
     if (tickAt >= this.#tickAt) return;
     this.#timer?.cancel();
-    this.#plan(tickAt, now);
+    this.#schedule(tickAt, now);
   }
 
   readonly #tick = (): void => {
@@ -97,16 +97,16 @@ export class Ticker {
     const { clock, tick, pace } = this.#options;
     const now = clock.now();
     const isMaintenanceDue =
-      this.pace === "busy" || !isSameBeat(this.#maintainedAt, now, maintenanceMs);
+      this.pace === "busy" || !isSameInterval(this.#maintainedAt, now, maintenanceMs);
     if (isMaintenanceDue) this.#maintainedAt = now;
     const depth = isMaintenanceDue ? "tend" : this.pace === "quiet" ? "beat" : "full";
     this.#tickedAt = now;
     tick(now, Math.max(0, now - this.#tickAt), depth);
     this.pace = pace(now);
-    this.#plan(this.#dueAt(now), now);
+    this.#schedule(this.#dueAt(now), now);
   };
 
-  #plan(tickAt: Instant, now: Instant): void {
+  #schedule(tickAt: Instant, now: Instant): void {
     this.#tickAt = tickAt;
     this.#timer = this.#options.timers.after(tickAt - now, this.#tick);
   }

@@ -5,7 +5,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { createCacheEngine } from "../cache/cache-engine.js";
 import { applyFrame } from "../driver/journal/replay.js";
 import { CacheError, type ErrorCode } from "../model/cache-error.js";
-import { spokenVersions } from "../model/cluster-version.js";
+import { supportedVersions } from "../model/cluster-version.js";
 import type { Sequence, ShardId, ShardTime, Slot } from "../model/ids.js";
 import type { ShardStore } from "../model/shard-store.js";
 import { slotCount } from "../model/slot.js";
@@ -65,7 +65,7 @@ async function readShard(
   store: ShardStore,
 ): Promise<ShardImage> {
   const { signal, onProgress } = target.options;
-  const request = { namespaces: target.names, slot, clusterVersion: spokenVersions.newest };
+  const request = { namespaces: target.names, slot, clusterVersion: supportedVersions.newest };
   const address = primaryOf(cache, slot);
   let waitedMs = 0;
   for (let part = 0, session = ""; waitedMs < acknowledgementMs.total; part++) {

@@ -36,7 +36,7 @@ export class DataExport {
   readonly #allowsDamage: boolean;
   readonly #engine = createCacheEngine();
   /** The slots that were not found yet. */
-  #open: SlotRange[] = [{ lo: 0 as Slot, hi: (slotCount - 1) as Slot }];
+  #missingSlots: SlotRange[] = [{ lo: 0 as Slot, hi: (slotCount - 1) as Slot }];
   #slotsDone = 0;
   #metadata: Metadata | undefined;
 
@@ -75,7 +75,7 @@ export class DataExport {
       await close();
       this.#metadata = { state: lastStateIn(stored).state, storeId };
     } catch (error) {
-      this.#damaged(`cannot read the Raft log: ${(error as Error).message}`);
+      this.#reportDamage(`cannot read the Raft log: ${(error as Error).message}`);
     }
     this.#target.declare([...(this.#metadata?.state.namespaces.values() ?? [])]);
   }
@@ -83,7 +83,7 @@ export class DataExport {
   /** The checkpoint's shards are interleaved, so all are loaded into memory at once. */
   async #readCheckpoint(): Promise<void> {
     const checkpoint = await openCheckpoints(this.#directory);
-    if (checkpoint.damage !== undefined) this.#damaged(`the checkpoint: ${checkpoint.damage}`);
+    if (checkpoint.damage !== undefined) this.#reportDamage(`the checkpoint: ${checkpoint.damage}`);
     if (checkpoint.summary === undefined) return;
     const { wall, copies } = checkpointSummary.decode(checkpoint.summary);
     const { state, storeId } = this.#metadata ?? {};
@@ -109,7 +109,7 @@ export class DataExport {
       return !this.#target.options.signal.aborted;
     };
     const error = await new Promise<StoreError | undefined>((done) => checkpoint.read(take, done));
-    if (error !== undefined) this.#damaged(`the checkpoint: ${error.message}`);
+    if (error !== undefined) this.#reportDamage(`the checkpoint: ${error.message}`);
     reader.finish();
     for (const image of images) {
       const { store, slots } = image;
@@ -133,7 +133,9 @@ export class DataExport {
     // A partial snapshot is the last resort, since the shard was never in that state.
     for (const isSalvaged of [false, true]) {
       for (const segment of segments) {
-        for (const slots of this.#open.flatMap((one) => overlapOf(one, slotsOf(segment)) ?? [])) {
+        for (const slots of this.#missingSlots.flatMap(
+          (one) => overlapOf(one, slotsOf(segment)) ?? [],
+        )) {
           await this.#readSegment(segment, { slots, isSalvaged }, scanner, files);
         }
       }
@@ -147,11 +149,11 @@ export class DataExport {
     files: JournalDirectory,
   ): Promise<void> {
     const verdict = await runTask(scanner.evaluate(file, part.slots));
-    if (scanner.damage !== undefined) this.#damaged(scanner.damage);
+    if (scanner.damage !== undefined) this.#reportDamage(scanner.damage);
     const scan = scanner.scans.get(file);
     if (scan?.position === undefined) return;
     if (verdict === "broken" && scan.header.mode !== "off" && scanner.damage === undefined) {
-      this.#damaged(`journal file ${files.pathOf(file)} continues one that is missing`);
+      this.#reportDamage(`journal file ${files.pathOf(file)} continues one that is missing`);
     }
     const isBroken = scan.damage !== undefined || verdict === "broken";
     if (part.isSalvaged ? !isBroken || !this.#allowsDamage : verdict !== "usable") return;
@@ -168,7 +170,7 @@ export class DataExport {
     await target.add(image);
     this.#engine.drop(image.store.shard);
     while (this.#engine.maintain());
-    this.#open = withoutRange(this.#open, image.slots);
+    this.#missingSlots = withoutRange(this.#missingSlots, image.slots);
     this.#slotsDone += image.slots.hi + 1 - image.slots.lo;
     target.options.onProgress(this.#slotsDone, target.keys);
   }
@@ -187,7 +189,7 @@ export class DataExport {
     }
   }
 
-  #damaged(what: string): void {
+  #reportDamage(what: string): void {
     if (this.#allowsDamage) this.#target.warnings.add(`the export is incomplete: ${what}`);
     else throw new CacheError("CORRUPT", `${what}; --allow-incomplete exports what is intact`);
   }

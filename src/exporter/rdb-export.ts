@@ -59,7 +59,7 @@ export type ExportReport = {
 };
 
 type Target = { readonly report: NamespaceReport; readonly isOneSlot: boolean };
-type Place = Target & { readonly image: ShardImage; readonly namespace: ResolvedNamespace };
+type KeySource = Target & { readonly image: ShardImage; readonly namespace: ResolvedNamespace };
 
 const keyQuery = { prefix: emptyBytes, pattern: emptyBytes, looks: 4096, headBytes: 0 };
 /** One view of the items reads 160 MiB at most, so larger collections take several. */
@@ -118,11 +118,11 @@ export class RdbExport implements Disposable {
     for (const namespace of image.store.namespaces()) {
       const target = this.#targets.get(namespace.name);
       if (target === undefined) continue;
-      const place = { image, namespace, ...target };
+      const source = { image, namespace, ...target };
       for (const keys of keysOf(image, namespace)) {
         if (keys.length > 0)
           this.#file.output.byte(opcodes.database).length(target.report.database);
-        for (const key of keys) this.#addKey(place, key);
+        for (const key of keys) this.#addKey(source, key);
         await nextTurn(undefined, { signal: this.options.signal });
       }
     }
@@ -153,27 +153,27 @@ export class RdbExport implements Disposable {
     this.#file[Symbol.dispose]();
   }
 
-  #addKey(place: Place, key: Uint8Array): void {
+  #addKey(source: KeySource, key: Uint8Array): void {
     try {
-      if (place.image.isSalvaged)
-        read(place, key, (view) => this.#write(this.#nullOutput, place, view));
+      if (source.image.isSalvaged)
+        read(source, key, (view) => this.#write(this.#nullOutput, source, view));
     } catch {
-      place.report.damaged++;
+      source.report.damaged++;
       return;
     }
-    read(place, key, (view) => {
+    read(source, key, (view) => {
       const item = view.get(key);
       if (item === undefined) return;
-      if (item.expiresAt !== 0 && isCoordinationValue(item.value)) place.report.locks++;
+      if (item.expiresAt !== 0 && isCoordinationValue(item.value)) source.report.locks++;
       else {
-        this.#write(this.#file.output, place, view);
-        place.report.keys++;
+        this.#write(this.#file.output, source, view);
+        source.report.keys++;
         this.keys++;
       }
     });
   }
 
-  #write(output: RdbOutput, { image, namespace, isOneSlot }: Place, view: StepItems): void {
+  #write(output: RdbOutput, { image, namespace, isOneSlot }: KeySource, view: StepItems): void {
     const { key } = view;
     const { value = emptyBytes, bytes = 0 } = view.get(key) ?? {};
     const items = (): Items => new Items(view, image.wall, this.#itemOptions);
@@ -222,7 +222,11 @@ function* keysOf(
 }
 
 /** Only an atomic operation sees the pages of a collection. */
-function read({ image, namespace }: Place, key: Uint8Array, use: (view: StepItems) => void): void {
+function read(
+  { image, namespace }: KeySource,
+  key: Uint8Array,
+  use: (view: StepItems) => void,
+): void {
   const program: StepProgram = (_call, view) => {
     use(view);
     return emptyBytes;

@@ -30,14 +30,14 @@ type StreamHeader = {
 const openMsMax = 7000;
 
 /** Connects to any responsive node, and fails over to another if it goes down. */
-export function clusterSide(cluster: Cluster, opening: StreamHeader): RedisServer {
+export function clusterSide(cluster: Cluster, header: StreamHeader): RedisServer {
   const server = new RedisServer("the cluster", async (_address, version) => {
     const addresses = liveNodes(cluster);
     let failure: unknown = new Unreachable("no node of the cluster is reachable", false);
     while (addresses.length > 0) {
       const [address = ""] = addresses.splice(Math.floor(Math.random() * addresses.length), 1);
       try {
-        const connection = await open(cluster, address, opening);
+        const connection = await open(cluster, address, header);
         if (version === 3) await connection.call("HELLO", 3);
         return connection;
       } catch (error) {
@@ -55,8 +55,8 @@ export function clusterSide(cluster: Cluster, opening: StreamHeader): RedisServe
  * importers' streams, and has finished all earlier writes.
  * @throws {Unreachable} naming a node that has not confirmed
  */
-export async function settleNodes(cluster: Cluster, opening: StreamHeader): Promise<void> {
-  const settle = async (address: string) => (await open(cluster, address, opening)).close();
+export async function settleNodes(cluster: Cluster, header: StreamHeader): Promise<void> {
+  const settle = async (address: string) => (await open(cluster, address, header)).close();
   await Promise.all(liveNodes(cluster).map(settle));
 }
 
@@ -78,7 +78,7 @@ function liveNodes({ cache }: Cluster): string[] {
   return nodes.flatMap(({ state, address }) => (/^(?:GONE|FENCED)$/.test(state) ? [] : address));
 }
 
-function open({ dial }: Cluster, address: string, opening: StreamHeader): Promise<Connection> {
+function open({ dial }: Cluster, address: string, header: StreamHeader): Promise<Connection> {
   const client = dial(address);
   const { path, requestSerialize, responseDeserialize } = originServiceDefinition.import;
   const call = client.makeBidiStreamRequest(path, requestSerialize, responseDeserialize);
@@ -98,19 +98,22 @@ function open({ dial }: Cluster, address: string, opening: StreamHeader): Promis
   });
   const connection = new Connection(stream, `node ${address}`);
   return new Promise((resolve, reject) => {
-    const late = setTimeout(() => connection.close("timed out waiting for a response"), openMsMax);
+    const timeout = setTimeout(
+      () => connection.close("timed out waiting for a response"),
+      openMsMax,
+    );
     connection.onClose = (reason) => {
-      clearTimeout(late);
+      clearTimeout(timeout);
       reject(new Unreachable(reason, false));
     };
     call.on("error", (error: ServiceError) => connection.close(error.details));
     call.on("end", () => setImmediate(() => connection.close("connection closed by the server")));
     call.on("data", ({ data }: cache.v1.ImportChunk) => {
-      clearTimeout(late);
+      clearTimeout(timeout);
       resolve(connection);
       if (data.length > 0 && !stream.destroyed) stream.push(data);
     });
-    call.write(opening);
+    call.write(header);
   });
 }
 

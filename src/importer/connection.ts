@@ -36,7 +36,7 @@ export class Connection {
   readonly #parser = new ReplyParser();
   readonly #watchdog: NodeJS.Timeout;
   #waiters: Waiter[] = [];
-  #answered = 0;
+  #repliedCount = 0;
   #unsent: Uint8Array[] = [];
   #lastContactAt = 0;
   #endReason: string | undefined;
@@ -50,7 +50,7 @@ export class Connection {
     for (const end of ["end", "close"])
       stream.on(end, () => this.close("connection closed by the server"));
     this.#watchdog = setInterval(() => {
-      const isReplyPending = this.#waiters.length > this.#answered;
+      const isReplyPending = this.#waiters.length > this.#repliedCount;
       if (isReplyPending && performance.now() - this.#lastContactAt > replyTimeoutMs)
         this.close("timed out waiting for a response");
     }, 1000).unref();
@@ -66,7 +66,7 @@ export class Connection {
       return Promise.reject(new Unreachable(this.#endReason, false));
     }
     if (this.#unsent.length === 0) setImmediate(() => this.#flush());
-    if (this.#waiters.length === this.#answered) this.#lastContactAt = performance.now();
+    if (this.#waiters.length === this.#repliedCount) this.#lastContactAt = performance.now();
     encodeInto(this.#unsent, command);
     return new Promise((resolve, reject) => this.#waiters.push({ resolve, reject }));
   }
@@ -93,7 +93,7 @@ export class Connection {
     clearInterval(this.#watchdog);
     this.#stream.destroy();
     const error = new Unreachable(this.#endReason, true);
-    for (const waiter of this.#waiters.splice(0).slice(this.#answered)) waiter.reject(error);
+    for (const waiter of this.#waiters.splice(0).slice(this.#repliedCount)) waiter.reject(error);
     this.onClose(this.#endReason);
   }
 
@@ -109,16 +109,16 @@ export class Connection {
     try {
       for (let reply = this.#parser.next(); reply !== undefined; reply = this.#parser.next()) {
         if (reply[0] === pushType) this.onPush(parseReply(reply));
-        else if (this.#answered < this.#waiters.length) {
-          this.#waiters[this.#answered++]?.resolve(reply);
+        else if (this.#repliedCount < this.#waiters.length) {
+          this.#waiters[this.#repliedCount++]?.resolve(reply);
         }
       }
     } catch (error) {
       this.close(messageOf(error));
     }
-    if (2 * this.#answered < this.#waiters.length) return;
-    this.#waiters = this.#waiters.slice(this.#answered);
-    this.#answered = 0;
+    if (2 * this.#repliedCount < this.#waiters.length) return;
+    this.#waiters = this.#waiters.slice(this.#repliedCount);
+    this.#repliedCount = 0;
   }
 }
 
@@ -156,7 +156,7 @@ export function textOf(reply: ParsedReply | undefined): string {
 }
 
 /** Formats a key for display, on one line and without terminal control characters. */
-export function shownKey(key: Uint8Array): string {
+export function displayKey(key: Uint8Array): string {
   const text = Buffer.from(key.subarray(0, 200)).toString();
   return JSON.stringify(text).replace(/[\x7f-\x9f]/g, "?");
 }

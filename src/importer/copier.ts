@@ -7,7 +7,7 @@ import { limits } from "../model/limits.js";
 import { type KeyContent, NotCopyable, type Part } from "../redis/rdb/key-content.js";
 import { ServerError } from "../resp/reply-parser.js";
 import { ChangeWatch } from "./change-watch.js";
-import { messageOf, shownKey, textOf } from "./connection.js";
+import { displayKey, messageOf, textOf } from "./connection.js";
 import { readKey } from "./key-reader.js";
 import { isTransient, writeKey } from "./key-writer.js";
 import { MemberCopies, membersOf } from "./member-copies.js";
@@ -60,7 +60,7 @@ export class Copier {
   passes = 0;
   readonly isForward: boolean;
   readonly #options: CopierOptions;
-  readonly #end = new AbortController();
+  readonly #stopping = new AbortController();
   /** The keys to copy, and how much of each. */
   readonly #changed = new Map<string, "whole" | "members">();
   readonly #members: MemberCopies;
@@ -103,7 +103,7 @@ export class Copier {
   skippedExamples(count: number): string[] {
     return [...this.skipped]
       .slice(0, count)
-      .map(([name, reason]) => `${shownKey(Buffer.from(name, "latin1"))}: ${reason}`);
+      .map(([name, reason]) => `${displayKey(Buffer.from(name, "latin1"))}: ${reason}`);
   }
 
   /**
@@ -125,14 +125,14 @@ export class Copier {
 
   /** Resolves once all in-flight copies have finished. */
   async stop(): Promise<void> {
-    this.#end.abort();
+    this.#stopping.abort();
     this.#watch?.close();
     await Promise.all(this.#running.values());
   }
 
   changed(key: Uint8Array, extent: "whole" | "members" = "whole"): void {
     const name = textOf(key);
-    this.#announce(key);
+    this.#notifyChange(key);
     if (extent === "whole" || !this.#changed.has(name)) this.#changed.set(name, extent);
     if (this.#changed.size <= changedMax) return;
     this.#changed.clear();
@@ -245,24 +245,24 @@ export class Copier {
     return isQueued || this.skipped.has(name) || this.#members.isUncertain(name);
   }
 
-  #announce(key: Uint8Array): void {
+  #notifyChange(key: Uint8Array): void {
     this.#options.onChange?.(key);
     for (const names of this.#unchanged) names.delete(textOf(key));
   }
 
-  #failed(reason: string): string {
+  #recordFailure(reason: string): string {
     this.#failure = { reason, at: performance.now() };
     return reason;
   }
 
   async #repeat(pauseMs: number, work: () => Promise<void> | void): Promise<void> {
-    const { signal } = this.#end;
+    const { signal } = this.#stopping;
     while (!signal.aborted) {
       try {
         await work();
         await delay(pauseMs, undefined, { signal });
       } catch (error) {
-        this.#failed(messageOf(error));
+        this.#recordFailure(messageOf(error));
         await delay(checkMs, undefined, { signal }).catch(() => undefined);
       }
     }
@@ -276,7 +276,7 @@ export class Copier {
       if (this.#watch === undefined && this.trackingError === undefined) await this.#beginWatch();
       await this.caughtUp();
     } catch (error) {
-      this.#failed(messageOf(error));
+      this.#recordFailure(messageOf(error));
       if (this.#watch === undefined) this.requestFullPass();
     }
   }
@@ -295,12 +295,12 @@ export class Copier {
   async #beginWatch(): Promise<void> {
     const listener = {
       changed: (key: Uint8Array) =>
-        this.#members.attribute(textOf(key)) ? this.#announce(key) : this.changed(key),
+        this.#members.attribute(textOf(key)) ? this.#notifyChange(key) : this.changed(key),
       missed: () => this.requestFullPass(),
     };
     try {
       this.#watch = await ChangeWatch.begin(this.#options.from, listener);
-      if (this.#end.signal.aborted) this.#watch.close();
+      if (this.#stopping.signal.aborted) this.#watch.close();
     } catch (error) {
       if (!(error instanceof ServerError) || isTransient(error)) throw error;
       this.trackingError = error.message;
@@ -325,7 +325,7 @@ export class Copier {
 
   async #eachKey(server: RedisServer, visit: (key: Uint8Array) => Promise<void>): Promise<void> {
     for await (const keys of server.keyPages()) {
-      this.#end.signal.throwIfAborted();
+      this.#stopping.signal.throwIfAborted();
       await Promise.all(keys.map(visit));
     }
   }
@@ -347,7 +347,7 @@ export class Copier {
     let left = this.#changed.size;
     for (const name of this.#changed.keys()) {
       while (this.#running.size >= 2 * concurrency) await delay(1);
-      if (left-- === 0 || this.#drains > 0 || this.#end.signal.aborted) return;
+      if (left-- === 0 || this.#drains > 0 || this.#stopping.signal.aborted) return;
       const extent = this.#changed.get(name);
       const isDue = extent === "members" || (extent === "whole" && !this.#pausedUntil.has(name));
       if (isDue && !this.#running.has(name)) void this.#copy(name);
@@ -356,15 +356,17 @@ export class Copier {
 
   /** Resolves with the reason if the key has to be tried again. Never rejects. */
   #copy(name: string): Promise<string | undefined> {
-    if (this.#end.signal.aborted) return Promise.resolve("copying was stopped");
-    const isWhole = this.#changed.get(name) !== "members";
+    if (this.#stopping.signal.aborted) return Promise.resolve("copying was stopped");
+    const isFullCopy = this.#changed.get(name) !== "members";
     this.#changed.delete(name);
-    const copying = (isWhole ? this.#write(name) : this.#writeMembers(name)).then(
+    const copying = (isFullCopy ? this.#write(name) : this.#writeMembers(name)).then(
       () => undefined,
       (error: unknown) => {
         this.#changed.set(name, "whole");
         this.#pausedUntil.set(name, performance.now() + slowMs);
-        return this.#failed(`${shownKey(Buffer.from(name, "latin1"))}: ${messageOf(error)}`);
+        return this.#recordFailure(
+          `${displayKey(Buffer.from(name, "latin1"))}: ${messageOf(error)}`,
+        );
       },
     );
     const ended = copying.then(() => void this.#running.delete(name));
@@ -382,13 +384,13 @@ export class Copier {
     const startedAt = performance.now();
     const commands = new Set<string>();
     this.skipped.delete(name);
-    this.#members.beginWhole(name);
+    this.#members.beginFullCopy(name);
     try {
       const content = await readKey(from, key, { isTracked: true });
       const isLarge = content !== undefined && content.length >= largeLength;
       const observed = isLarge ? { ...content, parts: recording(content, commands) } : content;
       const end = observed && (await writeKey(to, key, observed, "in-place"));
-      this.#members.endWhole(name, commands);
+      this.#members.endFullCopy(name, commands);
       const tookMs = performance.now() - startedAt;
       if (isLarge || tookMs > slowMs) this.#pausedUntil.set(name, performance.now() + 5 * tookMs);
       if (end === "written") return;

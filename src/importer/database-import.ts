@@ -9,7 +9,7 @@ import type { NamespaceView } from "../sdk/admin/admin-view.js";
 import type { Board, ImportStatus, PhaseRequest } from "./board.js";
 import { type Cluster, clusterSide, settleNodes } from "./cluster-side.js";
 import { isEqual } from "./comparison.js";
-import { bytesOf, messageOf, shownKey } from "./connection.js";
+import { bytesOf, displayKey, messageOf } from "./connection.js";
 import { Copier } from "./copier.js";
 import { EventForwarder } from "./event-forwarder.js";
 import type { RedisServer, Sides } from "./redis-server.js";
@@ -52,7 +52,7 @@ export class DatabaseImport {
   #copier: Copier;
   readonly #events: EventForwarder;
   #scriptProblem: string | undefined;
-  readonly #facts = {
+  readonly #stats = {
     keys: 0,
     compared: 0,
     different: 0,
@@ -88,7 +88,7 @@ export class DatabaseImport {
     if (this.#namespace.config.import === "returning") await this.#enter("switched");
     await this.forwardEvents().catch(() => undefined);
     this.#openRelay();
-    this.#facts.switchedAt = (await board.record(this.#namespace.name))?.switchedAt ?? null;
+    this.#stats.switchedAt = (await board.record(this.#namespace.name))?.switchedAt ?? null;
     // A node that does not respond now must do so before the next phase change.
     await settleNodes(cluster, this.#streamHeader()).catch(() => undefined);
     await this.#copier.listen();
@@ -107,9 +107,9 @@ export class DatabaseImport {
     const { isComplete, scanned, pending, skipped, problem, trackingError } = this.#copier;
     const skippedKeys = this.#copier.skippedExamples(examplesMax);
     return {
-      ...this.#facts,
+      ...this.#stats,
       ...{ isComplete, scanned, pending, skipped: skipped.size, skippedKeys },
-      oldClients: this.#facts.oldClients?.slice(0, examplesMax) ?? null,
+      oldClients: this.#stats.oldClients?.slice(0, examplesMax) ?? null,
       phase: this.#namespace.config.import,
       relayed: this.relay.relayed,
       deafness: trackingError ?? null,
@@ -155,7 +155,7 @@ export class DatabaseImport {
   async inspect(): Promise<void> {
     const copier = this.#copier;
     const sides = this.#sides(copier.isForward ? "following" : "switched");
-    const facts = this.#facts;
+    const facts = this.#stats;
     const { name } = this.#namespace;
     this.#scriptProblem = copier.isForward
       ? await this.#parts.board.scriptProblem(name)
@@ -176,7 +176,7 @@ export class DatabaseImport {
       if (different.length === 0 || !copier.isComplete || copier !== this.#copier) continue;
       facts.compared++;
       facts.different++;
-      facts.differentKeys = [...facts.differentKeys, shownKey(key)].slice(-examplesMax);
+      facts.differentKeys = [...facts.differentKeys, displayKey(key)].slice(-examplesMax);
       copier.changed(key);
     }
   }
@@ -184,15 +184,15 @@ export class DatabaseImport {
   /** @throws {Refusal} when the phase change is rejected without effect */
   async changePhase({ turn, isForced }: PhaseRequest, isWanted: () => boolean): Promise<void> {
     if (this.#isSwitched() === (turn === "switch")) return;
-    const wanted = (): void => {
+    const throwIfCancelled = (): void => {
       this.#parts.signal.throwIfAborted();
       if (!isWanted())
         throw new Refusal("the cutover or rollback request was cancelled or expired");
     };
     const verification = await rejectOnError(async () => {
-      const prepared = await this.#prepare(isForced, wanted);
+      const prepared = await this.#prepare(isForced, throwIfCancelled);
       await settleNodes(this.#parts.cluster, this.#streamHeader());
-      wanted();
+      throwIfCancelled();
       return prepared;
     });
     try {
@@ -206,7 +206,7 @@ export class DatabaseImport {
     const { name } = this.#namespace;
     const { board, source } = this.#parts;
     const switchedAt = turn === "switch" ? new Date().toISOString() : null;
-    this.#facts.switchedAt = switchedAt;
+    this.#stats.switchedAt = switchedAt;
     await board.setRecord(name, { source, switchedAt }).catch(() => undefined);
   }
 
@@ -359,12 +359,12 @@ async function rejectOnError<T>(work: () => Promise<T>): Promise<T> {
  */
 async function withHoldTimeout(work: Promise<void>): Promise<void> {
   const ended = new AbortController();
-  const late = delay(holdMsMax, undefined, { signal: ended.signal }).then(() => {
+  const timeout = delay(holdMsMax, undefined, { signal: ended.signal }).then(() => {
     const cause = "a large key may be changing constantly, or a server is slow";
     throw new CacheError("DEADLINE_EXCEEDED", `copying the final changes took over 3 s: ${cause}`);
   });
   try {
-    await Promise.race([work, late]);
+    await Promise.race([work, timeout]);
   } finally {
     ended.abort();
   }

@@ -69,7 +69,7 @@ export class Enrollment {
       this.databases.push(await this.#open(database, name));
     }
     await this.#board.create();
-    const views = await Promise.all(this.databases.map((one) => this.#checked(one, "following")));
+    const views = await Promise.all(this.databases.map((one) => this.#validate(one, "following")));
     if (this.chosen === undefined && this.#choice.namespace === undefined) {
       this.#unused = await this.#unusedDatabases(!views.includes(undefined));
     }
@@ -103,20 +103,20 @@ export class Enrollment {
   }
 
   async #initialDatabases(): Promise<number[]> {
-    const begun = await this.#inProgress(await this.#parts.cache.admin.namespaces());
-    const databases = new Set([...begun.values(), ...(await this.#catalog.used())]);
+    const running = await this.#inProgress(await this.#parts.cache.admin.namespaces());
+    const databases = new Set([...running.values(), ...(await this.#catalog.used())]);
     return databases.size > 0 ? [...databases] : [0];
   }
 
   /** The database of each namespace that is being imported from this source. */
   async #inProgress(views: readonly NamespaceView[]): Promise<Map<string, number>> {
     const prefix = `${this.#sourceAddress.address}/`;
-    const begun = new Map<string, number>();
+    const running = new Map<string, number>();
     for (const { name } of views.filter(isInProgress)) {
       const { source = "" } = (await this.#board.record(name)) ?? {};
-      if (source.startsWith(prefix)) begun.set(name, Number(source.slice(prefix.length)));
+      if (source.startsWith(prefix)) running.set(name, Number(source.slice(prefix.length)));
     }
-    return begun;
+    return running;
   }
 
   async #unusedDatabases(isNewMigration: boolean): Promise<readonly number[]> {
@@ -152,9 +152,9 @@ export class Enrollment {
     const absent = this.#unused.filter((one) => !this.#has(one) && !namespaceOf(views, one));
     this.reserved = phase === "following" ? absent.map((database) => `db${database}`) : [];
     if (active.length === 0) return undefined;
-    const [used, begun] = await Promise.all([this.#catalog.used(), this.#inProgress(views)]);
+    const [used, running] = await Promise.all([this.#catalog.used(), this.#inProgress(views)]);
     let problem: string | undefined;
-    for (const database of new Set([...used, ...begun.values(), ...this.#unused])) {
+    for (const database of new Set([...used, ...running.values(), ...this.#unused])) {
       if (this.#has(database)) continue;
       const view = namespaceOf(views, database);
       const isNeeded = this.#requested.delete(`db${database}`) || used.includes(database);
@@ -163,8 +163,8 @@ export class Enrollment {
           ? isNeeded || view !== undefined
           : !isNeeded && view?.name === `db${database}`;
       // Another importer has enrolled it, possibly with a namespace of its own choice.
-      if ([...begun.values()].includes(database)) {
-        isDue = this.#choice.namespace === undefined && begun.get(view?.name ?? "") === database;
+      if ([...running.values()].includes(database)) {
+        isDue = this.#choice.namespace === undefined && running.get(view?.name ?? "") === database;
       }
       if (!isDue) continue;
       await this.#enroll(database, view, phase).catch((error: unknown) => {
@@ -188,7 +188,7 @@ export class Enrollment {
         await createDatabase(this.#parts.cache, database, phase);
         await this.#board.begin(one.namespace, one.source);
       }
-      await this.#begin(one, await this.#checked(one, phase), phase);
+      await this.#begin(one, await this.#validate(one, phase), phase);
       this.databases.push(one);
     } catch (error) {
       one.old.close();
@@ -206,7 +206,7 @@ export class Enrollment {
   }
 
   /** Returns the namespace if its import has not begun. @throws {CacheError} if it is unsuitable */
-  async #checked(one: EnrolledDatabase, phase: Phase): Promise<NamespaceView | undefined> {
+  async #validate(one: EnrolledDatabase, phase: Phase): Promise<NamespaceView | undefined> {
     const { cache, isExplicit } = this.#parts;
     const { namespace: name, old, source } = one;
     const roles = await old.callAll("ROLE").catch(() => []);

@@ -201,7 +201,7 @@ export class Importer implements AsyncDisposable {
         const term = await this.#board.claim(this.#statusOf(assignment));
         if (term !== undefined) await this.#serve(assignment, term);
       } catch (error) {
-        this.#record(assignment, error);
+        this.#recordError(assignment, error);
       }
       await delay(claimMs, undefined, { signal }).catch(() => undefined);
     }
@@ -214,8 +214,8 @@ export class Importer implements AsyncDisposable {
     assignment.isFinished = !isInProgress(namespace);
     if (assignment.isFinished) return;
     await requireSource(assignment, this.#board);
-    const over = new AbortController();
-    const signal = AbortSignal.any([over.signal, this.#end.signal]);
+    const termEnd = new AbortController();
+    const signal = AbortSignal.any([termEnd.signal, this.#end.signal]);
     const parts = { ...assignment, cluster: this.#parts, board: this.#board, term: number, signal };
     const work = new DatabaseImport(
       { checkDatabases: () => this.#checkDatabases(), chosen: this.#enrollment.chosen, ...parts },
@@ -228,14 +228,14 @@ export class Importer implements AsyncDisposable {
     logger?.info("import started", { namespace: assignment.namespace, source: assignment.source });
     // Requests continue while the board cannot be reached: nodes prefer the highest term anyway.
     const claiming = this.#every(claimMs, signal, assignment, async () => {
-      if ((await this.#board.claim(this.#statusOf(assignment))) === undefined) over.abort();
+      if ((await this.#board.claim(this.#statusOf(assignment))) === undefined) termEnd.abort();
       request = await this.#board.phaseRequest(assignment.namespace);
     });
     let inspecting: Promise<void>[] = [];
     try {
       await work.begin();
       const tasks = [() => work.inspect(), () => work.applyFlushes(), () => work.forwardEvents()];
-      inspecting = tasks.map((duty) => this.#every(inspectionMs, signal, assignment, duty));
+      inspecting = tasks.map((task) => this.#every(inspectionMs, signal, assignment, task));
       while (!signal.aborted && (await work.isCurrent().catch(() => true))) {
         if (request !== undefined && request.id !== assignment.answer?.id) {
           const { id } = request;
@@ -248,7 +248,7 @@ export class Importer implements AsyncDisposable {
         await delay(claimMs, undefined, { signal }).catch(() => undefined);
       }
     } finally {
-      over.abort();
+      termEnd.abort();
       assignment.term = undefined;
       this.#links.report();
       // Finish running requests, so that a graceful shutdown causes no client errors.
@@ -277,13 +277,13 @@ export class Importer implements AsyncDisposable {
         await work();
         if (assignment.trouble === reason) assignment.trouble = undefined;
       } catch (error) {
-        if (!signal.aborted) reason = this.#record(assignment, error);
+        if (!signal.aborted) reason = this.#recordError(assignment, error);
       }
       await delay(ms, undefined, { signal }).catch(() => undefined);
     }
   }
 
-  #record(assignment: Assignment, error: unknown): string {
+  #recordError(assignment: Assignment, error: unknown): string {
     const reason = messageOf(error);
     if (reason !== assignment.trouble)
       this.#parts.logger?.warn("import failed; retrying", { reason });

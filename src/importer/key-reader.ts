@@ -3,8 +3,8 @@
 
 import { limits } from "../model/limits.js";
 import {
+  batchedParts,
   fieldParts,
-  inParts,
   type KeyContent,
   NotCopyable,
   type Part,
@@ -151,7 +151,7 @@ async function fieldTtls(server: RedisServer, key: Uint8Array, names: readonly U
 
 async function* readSet(server: RedisServer, key: Uint8Array): AsyncIterable<Part> {
   for await (const members of scanElements(server, key, "SSCAN")) {
-    yield* inParts(
+    yield* batchedParts(
       "SADD",
       members.map((member) => [member]),
     );
@@ -160,7 +160,7 @@ async function* readSet(server: RedisServer, key: Uint8Array): AsyncIterable<Par
 
 async function* readSortedSet(server: RedisServer, key: Uint8Array): AsyncIterable<Part> {
   for await (const args of scanElements(server, key, "ZSCAN")) {
-    yield* inParts(
+    yield* batchedParts(
       "ZADD",
       pairsOf(args).map(([member, score]) => [score, member]),
     );
@@ -179,7 +179,7 @@ async function* readList(
   for (let from = 0; ; from += pageSize) {
     const to = isTracked ? from + pageSize - 1 : -1;
     const elements = listOf(await server.call(key, "LRANGE", key, from, to));
-    yield* inParts(
+    yield* batchedParts(
       "RPUSH",
       elements.map((element) => [bytesOf(element)]),
     );

@@ -22,7 +22,7 @@ import type { RedisServer } from "./redis-server.js";
 export type WriteMode = "in-place" | "replace" | "if-absent";
 
 /** `empty`: the key has expired or has no elements. `kept`: an existing value was preserved. */
-export type WriteEnd = "written" | "empty" | "kept";
+export type WriteOutcome = "written" | "empty" | "kept";
 
 /** The TTL of an unfinished collection, in case its importer dies. */
 const tempTtlMs = 10 * 60_000;
@@ -37,7 +37,7 @@ const transientErrors = [
 /** Whether a retry may succeed, as when the key changed while it was being read. */
 export function isTransient(error: unknown): boolean {
   if (!(error instanceof ServerError)) return error instanceof Unreachable;
-  return transientErrors.some((beginning) => error.message.startsWith(beginning));
+  return transientErrors.some((prefix) => error.message.startsWith(prefix));
 }
 
 /** @throws {NotCopyable} @throws {ServerError} @throws {Unreachable} */
@@ -46,7 +46,7 @@ export async function writeKey(
   key: Uint8Array,
   { expiresAt, parts, tags = [] }: KeyContent,
   mode: WriteMode,
-): Promise<WriteEnd> {
+): Promise<WriteOutcome> {
   const leftMs = () => (expiresAt === undefined ? undefined : expiresAt - Date.now());
   if ((leftMs() ?? 1) <= 0) return "empty";
   const temp = new TempCollection(server, key, mode);
@@ -107,7 +107,7 @@ class TempCollection {
   }
 
   /** @param leftMs the key's remaining TTL */
-  async finish(leftMs: number | undefined): Promise<WriteEnd> {
+  async finish(leftMs: number | undefined): Promise<WriteOutcome> {
     const name = this.#name;
     if (name === undefined) return "empty";
     const ending: Command[] = [];

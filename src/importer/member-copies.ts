@@ -104,14 +104,14 @@ export class MemberCopies {
   }
 
   /** Call before a full copy of a key. */
-  beginWhole(name: string): void {
+  beginFullCopy(name: string): void {
     this.#attributedAt.delete(name);
     this.#open.get(name)?.members.clear();
     this.#closeIfIdle(name);
   }
 
   /** @param commands the commands of a large key's full copy; empty for other keys */
-  endWhole(name: string, commands: ReadonlySet<string>): void {
+  endFullCopy(name: string, commands: ReadonlySet<string>): void {
     const access = commands.size === 1 ? accesses.find(({ add }) => commands.has(add)) : undefined;
     this.#large.delete(name);
     if (access !== undefined && this.#large.size < keysMax) this.#large.set(name, access);

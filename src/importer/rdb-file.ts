@@ -5,7 +5,7 @@ import { type KeyContent, NotCopyable, type Part } from "../redis/rdb/key-conten
 import { DamagedFile, RdbInput, type RdbSource } from "../redis/rdb/rdb-input.js";
 import { type ExportedNamespace, opcodes, ownFields } from "../redis/rdb/rdb-layout.js";
 import { skipModuleData, type Vendor, valueReaderOf } from "../redis/rdb/rdb-values.js";
-import { messageOf, shownKey } from "./connection.js";
+import { displayKey, messageOf } from "./connection.js";
 import { fileSource } from "./rdb-source.js";
 
 /** The parts are streamed from the file, so consume or skip them before reading the next key. */
@@ -128,7 +128,7 @@ function* keysIn(
 }
 
 function unknownType(input: RdbInput, type: number, format: string): DamagedFile {
-  const subject = type < 0x80 ? `key ${shownKey(input.string())} has ` : "";
+  const subject = type < 0x80 ? `key ${displayKey(input.string())} has ` : "";
   const what = `unknown type ${type} in ${format}`;
   return new DamagedFile(`${subject}${what}. If the file is not corrupt, ${alternative}`);
 }

@@ -80,9 +80,9 @@ export class Relay {
     const until = performance.now() + waitMs - responseMs;
     while (this.#route === undefined && performance.now() < until) {
       await new Promise<void>((release) => {
-        const late = setTimeout(release, until - performance.now());
+        const timeout = setTimeout(release, until - performance.now());
         this.#held.push(() => {
-          clearTimeout(late);
+          clearTimeout(timeout);
           release();
         });
       });
@@ -123,7 +123,7 @@ export class Relay {
         const unlink = (key: Uint8Array) => old.call(key, "UNLINK", key);
         const work = () =>
           keys.length > 0 ? Promise.all(keys.map(unlink)) : old.callAll("FLUSHDB", "ASYNC");
-        await this.#writing(keys.length > 0 ? keys : [undefined], work);
+        await this.#trackWrite(keys.length > 0 ? keys : [undefined], work);
         return { kind: "replies", isAborted: false, replies: [] };
       }
     }
@@ -137,7 +137,10 @@ export class Relay {
   }
 
   /** Marks the keys before the write, to cancel loads, and after it, to copy the result. */
-  async #writing<T>(keys: readonly (Uint8Array | undefined)[], work: () => Promise<T>): Promise<T> {
+  async #trackWrite<T>(
+    keys: readonly (Uint8Array | undefined)[],
+    work: () => Promise<T>,
+  ): Promise<T> {
     for (const key of keys) this.items.changed(key);
     try {
       return await work();
@@ -159,17 +162,17 @@ export class Relay {
     // Nothing blocks inside a transaction.
     const isAtomic = commands.length > 1 || isPoll;
     for (const one of written) this.items.changed(one);
-    const ended = this.#parts.beginWrite(request);
+    const endWrite = this.#parts.beginWrite(request);
     const running =
       watched.length > 0
         ? this.#runWatched(request)
         : this.#parts.old.run(key, commands, { isAtomic, version });
     const replies = await running.catch((error: unknown) => {
-      ended(true);
+      endWrite(true);
       throw error;
     });
     // An idle worker polls its queue, which must not be copied each time.
-    ended(!(isPoll && isNull(replies?.[0])));
+    endWrite(!(isPoll && isNull(replies?.[0])));
     return { kind: "replies", isAborted: replies === undefined, replies: replies ?? [] };
   }
 

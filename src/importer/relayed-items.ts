@@ -128,12 +128,12 @@ export class RelayedItems {
     const { key } = request;
     const name = textOf(key);
     const before = this.#stamp;
-    const [value, left] = await this.#run(key, [
+    const [value, pttl] = await this.#run(key, [
       ["GET", key],
       ["PTTL", key],
     ]);
     if (value instanceof Uint8Array) {
-      return { ...noValue, status: "HIT", value, version: versionOf(value), ttlMs: msOf(left) };
+      return { ...noValue, status: "HIT", value, version: versionOf(value), ttlMs: msOf(pttl) };
     }
     // The cause of the miss, such as an expiry, must not count as a change during the load.
     await this.#parts.caughtUp().catch(() => undefined);
@@ -143,8 +143,8 @@ export class RelayedItems {
     if (load !== undefined) return { ...noValue, status: load.isAbsent ? "NEGATIVE" : "LOADING" };
     if (request.lease === "none") return { ...noValue, loadStamp };
     // Another caller's load may have ended since the request.
-    const isOvertaken = (this.#changedAt[crc16(key)] ?? 0) > before;
-    if (isOvertaken && (await this.#parts.old.call(key, "EXISTS", key)) === 1) {
+    const hasChanged = (this.#changedAt[crc16(key)] ?? 0) > before;
+    if (hasChanged && (await this.#parts.old.call(key, "EXISTS", key)) === 1) {
       return this.#read(request);
     }
     if (this.#loads.has(name)) return { ...noValue, status: "LOADING" };
@@ -181,9 +181,9 @@ export class RelayedItems {
     }
     const refused = { kind: "set", status: "CONDITION_NOT_MET", version: 0, ...written } as const;
     const stored = { ...refused, status: "STORED", version: versionOf(value) } as const;
-    const isLate = (stamp: number): boolean =>
+    const isOutdated = (stamp: number): boolean =>
       stamp < this.#firstStamp || stamp > this.#stamp || (this.#changedAt[crc16(key)] ?? 0) > stamp;
-    if (loadStamp !== undefined && (!(await this.#isCaughtUp()) || isLate(loadStamp)))
+    if (loadStamp !== undefined && (!(await this.#isCaughtUp()) || isOutdated(loadStamp)))
       return refused;
     const set = ["SET", key, value, ...this.#ttlMsOf(request.ttl)];
     if (condition.kind === "none") {
@@ -214,13 +214,13 @@ export class RelayedItems {
   }
 
   async #increment({ key, delta, initial, ttl }: data.IncrementRequest): Promise<data.DataReply> {
-    const [, value, left] = await this.#write(key, [
+    const [, value, pttl] = await this.#write(key, [
       ["SET", key, initial, ...this.#ttlMsOf(ttl), "NX"],
       ["INCRBY", key, delta],
       ["PTTL", key],
     ]);
     const version = versionOf(bytesOf(value));
-    return { kind: "increment", value: Number(value), version, ttlMs: msOf(left), ...written };
+    return { kind: "increment", value: Number(value), version, ttlMs: msOf(pttl), ...written };
   }
 
   /** The commands are sent in this turn, so no delete overtakes a load that was just allowed. */
@@ -279,6 +279,6 @@ function versionOf(value: ParsedReply | undefined): number {
   return 1 + (createHash("sha1").update(value).digest().readUInt32LE() % stampsMax);
 }
 
-function msOf(left: ParsedReply | undefined): number | undefined {
-  return typeof left === "number" && left >= 0 ? left : undefined;
+function msOf(pttl: ParsedReply | undefined): number | undefined {
+  return typeof pttl === "number" && pttl >= 0 ? pttl : undefined;
 }

@@ -12,7 +12,7 @@ import {
   sizeOf,
 } from "../redis/rdb/key-content.js";
 import { type Cluster, clusterSide } from "./cluster-side.js";
-import { messageOf, shownKey } from "./connection.js";
+import { displayKey, messageOf } from "./connection.js";
 import { type DatabaseChoice, evictionsOf, namespacesOf, openSource } from "./databases.js";
 import type { ImportOptions } from "./importer.js";
 import { readKey } from "./key-reader.js";
@@ -125,7 +125,7 @@ function* liveKeysIn(file: RdbFile, wanted: number): Iterable<readonly Uint8Arra
 function headOf(unread: Iterable<Part>) {
   const first: Part[] = [];
   let [bytes, isWhole, isUsed] = [0, true, false];
-  let refusal: unknown;
+  let readError: unknown;
   try {
     for (const part of unread) {
       first.push(part);
@@ -134,10 +134,10 @@ function headOf(unread: Iterable<Part>) {
       if (!isWhole) break;
     }
   } catch (error) {
-    refusal = error;
+    readError = error;
   }
   function* parts(): Iterable<Part> {
-    if (refusal !== undefined) throw refusal;
+    if (readError !== undefined) throw readError;
     if (first[0]?.[0] === "SET" && sizeOf(first[0].slice(1)) > limits.valueBytesMax) {
       throw new NotCopyable("the value exceeds 8 MiB");
     }
@@ -235,7 +235,7 @@ class KeyLoader implements Disposable {
       report[({ written: "copied", kept: "kept", empty: "expired" } as const)[end]]++;
     } catch (error) {
       if (error instanceof CacheError) throw error;
-      const example = `${shownKey(key)}: ${messageOf(error)}`;
+      const example = `${displayKey(key)}: ${messageOf(error)}`;
       if (report.skipped++ < examplesMax) report.skippedKeys.push(example);
     }
     this.#onProgress(++this.#done);

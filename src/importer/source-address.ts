@@ -5,7 +5,7 @@ import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { connect, isIP, type Socket } from "node:net";
 import { connect as connectSecurely } from "node:tls";
-import { savedText } from "../base/saved-text.js";
+import { decodeTextFile } from "../base/saved-text.js";
 import { CacheError } from "../model/cache-error.js";
 import { ServerError } from "../resp/reply-parser.js";
 import { encodingHint } from "../sdk/http-target.js";
@@ -83,7 +83,7 @@ function tlsOf({
 
 function pemIn(name: string, path: string): PemText {
   try {
-    return { text: savedText(readFileSync(path)), source: path };
+    return { text: decodeTextFile(readFileSync(path)), source: path };
   } catch (error) {
     throw invalid(`cannot read the ${name} file: ${messageOf(error)}`);
   }

@@ -5,7 +5,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { ServerError } from "../resp/reply-parser.js";
 import type { CacheClient } from "../sdk/cache-client.js";
-import { shownKey, textOf } from "./connection.js";
+import { displayKey, textOf } from "./connection.js";
 import type { Copier } from "./copier.js";
 import { evictionsOf } from "./databases.js";
 import type { RedisServer, Sides } from "./redis-server.js";
@@ -126,7 +126,7 @@ export class Verification {
       total += keys.length;
       for (const key of await copier.findUnchanged(keys, (one) => this.#isMissing(one))) {
         missing++;
-        example ||= shownKey(key);
+        example ||= displayKey(key);
         copier.changed(key);
       }
     }

@@ -140,7 +140,7 @@ export class Link {
   reconcile(): void {
     this.#delivered.dropMerged();
     this.#feed.reconcile();
-    this.#beat();
+    this.#sendHeartbeat();
   }
 
   /** Call it every `nearTickMs`. */
@@ -149,7 +149,7 @@ export class Link {
     this.#checkpoint().completeAt = this.#feed.completeAt;
     this.#confirm();
     this.#report(this.#delivered.all());
-    this.#beat();
+    this.#sendHeartbeat();
   }
 
   saved(): SavedLink {
@@ -210,7 +210,7 @@ export class Link {
     return last;
   }
 
-  #beat(): void {
+  #sendHeartbeat(): void {
     const heartbeats = this.#heartbeats;
     const claims = heartbeats?.take(this.#now(), this.#lane.confirmed);
     if (heartbeats === undefined || claims === undefined) return;

@@ -31,7 +31,7 @@ export type Principal =
   | { readonly kind: "node"; readonly name: NodeId };
 
 /** The roles that allow an action. */
-const allowing: Readonly<Record<Exclude<Action, "peer">, readonly Role[]>> = {
+const rolesByAction: Readonly<Record<Exclude<Action, "peer">, readonly Role[]>> = {
   see: ["reader", "writer", "operator", "admin"],
   read: ["reader", "writer", "admin"],
   write: ["writer", "admin"],
@@ -43,16 +43,20 @@ const allowing: Readonly<Record<Exclude<Action, "peer">, readonly Role[]>> = {
  * Returns a readable reason for denying the action, or undefined if it is allowed.
  * @param namespace undefined means the cluster itself
  */
-export function denial(who: Principal, action: Action, namespace?: string): string | undefined {
-  switch (who.kind) {
+export function denial(
+  principal: Principal,
+  action: Action,
+  namespace?: string,
+): string | undefined {
+  switch (principal.kind) {
     case "node":
       // A joining node queries the voter list. All its other traffic uses peer connections.
       if (action === "peer" || (action === "see" && namespace === undefined)) return undefined;
-      return `the certificate of node ${who.name} is valid only for peer connections`;
+      return `the certificate of node ${principal.name} is valid only for peer connections`;
     case "user":
-      return denialOfUser(who, action, namespace);
+      return denialOfUser(principal, action, namespace);
     default:
-      return unreachable(who);
+      return unreachable(principal);
   }
 }
 
@@ -64,7 +68,7 @@ function denialOfUser(
   if (action === "peer") return `user ${name} is not a node: this requires a node certificate`;
   // Clients need the topology, which omits the namespaces that they may not see.
   if (action === "see" && namespace === undefined) return undefined;
-  const sufficient = allowing[action];
+  const sufficient = rolesByAction[action];
   const isAllowed = grants.some(
     (one) => sufficient.includes(one.role) && covers(one.namespaces, namespace),
   );
@@ -81,15 +85,15 @@ export type NamespaceView = { has(namespace: string): boolean };
 /**
  * Returns undefined if all namespaces are allowed. Lookups do not depend on the namespace count.
  */
-export function viewOf(who: Principal, action: Action): NamespaceView | undefined {
-  if (isUnlimited(who, action)) return undefined;
-  return { has: (namespace) => denial(who, action, namespace) === undefined };
+export function viewOf(principal: Principal, action: Action): NamespaceView | undefined {
+  if (isUnlimited(principal, action)) return undefined;
+  return { has: (namespace) => denial(principal, action, namespace) === undefined };
 }
 
-function isUnlimited(who: Principal, action: Action): boolean {
-  if (who.kind === "node" || action === "peer") return false;
-  const sufficient = allowing[action];
-  return who.grants.some((one) => one.namespaces === "*" && sufficient.includes(one.role));
+function isUnlimited(principal: Principal, action: Action): boolean {
+  if (principal.kind === "node" || action === "peer") return false;
+  const sufficient = rolesByAction[action];
+  return principal.grants.some((one) => one.namespaces === "*" && sufficient.includes(one.role));
 }
 
 /** Whether a grant on these namespaces covers the given one, or the cluster if undefined. */
@@ -105,7 +109,9 @@ export function changedGrants(
   grants: readonly Grant[],
   change: { readonly add: readonly Grant[]; readonly remove: readonly Grant[] },
 ): readonly Grant[] {
-  const retained = grants.filter((one) => !change.remove.some((gone) => sameGrant(gone, one)));
+  const retained = grants.filter(
+    (one) => !change.remove.some((removed) => sameGrant(removed, one)),
+  );
   const added = change.add.filter(
     (one, at) =>
       !retained.some((other) => sameGrant(other, one)) &&

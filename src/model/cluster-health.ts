@@ -71,8 +71,8 @@ const notice = (text: string): Problem => ({ text, isSevere: false });
 
 export function healthOf(facts: HealthFacts): ClusterHealth {
   const { total, serving, unserved } = facts.shards;
-  const idle = serving === 0 ? [] : unserved;
-  const serve = `${serving} of ${total} shards serve${named(", not ", idle)}`;
+  const unavailable = serving === 0 ? [] : unserved;
+  const serve = `${serving} of ${total} shards serve${shardList(", not ", unavailable)}`;
   const problems = [
     ...(total === 0 ? [severe("the cluster is not set up yet")] : []),
     ...(facts.recovering ?? []).map(recoveryProblem),
@@ -81,7 +81,7 @@ export function healthOf(facts: HealthFacts): ClusterHealth {
     ...replicaProblems(facts),
     ...regionProblems(facts),
     ...(facts.hasLeader ? [] : [severe("no Raft leader, so changes and failovers are blocked")]),
-    ...silence(facts),
+    ...unresponsiveProblems(facts),
     ...slowNodeProblems(facts.delays ?? []),
     ...voteProblems(facts),
     // Another region's failure must not block a rollout in this one.
@@ -136,7 +136,7 @@ function replicaProblems({ shards, members, copies }: HealthFacts): Problem[] {
   if (lacking > 0) {
     const which = lacking === total ? [] : shortOfCopies;
     const verb = lacking === 1 ? "lacks" : "lack";
-    problems.push(severe(`${lacking} of ${total} ${verb} a copy${named(": ", which)}`));
+    problems.push(severe(`${lacking} of ${total} ${verb} a copy${shardList(": ", which)}`));
   }
   if (copies !== undefined && copies > members.length && members.length > 0) {
     const requirement = `copies=${copies} needs ${copies} nodes`;
@@ -149,7 +149,7 @@ function replicaProblems({ shards, members, copies }: HealthFacts): Problem[] {
 
 const namedMax = 5;
 
-function silence({ silent }: HealthFacts): Problem[] {
+function unresponsiveProblems({ silent }: HealthFacts): Problem[] {
   if (silent.length === 0) return [];
   const more = silent.length > namedMax ? ` and ${silent.length - namedMax} more` : "";
   const verb = silent.length === 1 ? "does" : "do";
@@ -186,6 +186,6 @@ function voteProblems(facts: HealthFacts): Problem[] {
   return problems;
 }
 
-function named(before: string, shards: readonly number[]): string {
+function shardList(before: string, shards: readonly number[]): string {
   return shards.length === 0 ? "" : `${before}${rangesText(shards)}`;
 }

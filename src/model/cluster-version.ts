@@ -21,7 +21,7 @@ export type SupportedVersions = {
 /**
  * The versions that this release supports. Clusters at version 1 can still be upgraded directly.
  */
-export const spokenVersions: SupportedVersions = { oldest: 1, newest: 5 };
+export const supportedVersions: SupportedVersions = { oldest: 1, newest: 5 };
 
 /** From this version on, a cluster can start at a version, or rise to it from any earlier one. */
 export const directVersionsSince = 5;

@@ -82,14 +82,14 @@ export function itemNumbersOf(
   given: { readonly [Name in ItemNumber]?: number | null | undefined },
   nameOf: (field: string) => string = (field) => field,
 ): ItemNumbers {
-  let taken = noItemNumbers;
+  let numbers = noItemNumbers;
   for (const [name, max] of itemNumberRows) {
     const value = given[name] ?? undefined;
     if (value === undefined) continue;
     assertValid(numberProblem(nameOf(name), value, 0, max));
-    taken = { ...taken, [name]: value };
+    numbers = { ...numbers, [name]: value };
   }
-  return taken;
+  return numbers;
 }
 
 /** At most one condition on the current item. */
@@ -122,7 +122,7 @@ const loaded = union({
 });
 
 /** Options for reads from replicas; see `get`. Primaries ignore them. */
-const asRead = {
+const readFields = {
   readMode: unsent<ReadMode>(),
   maxStalenessMs: unsent<number>(),
   atLeast: unsent<Sequence>(),
@@ -132,7 +132,7 @@ const item = { namespace: text(), key: bytes };
 const writeConcern = optional(word<WriteConcern>(["async", "coherent", "insync"]));
 export const readMode = optional(word<ReadMode>(["linearizable", "session", "bounded", "any"]));
 /** The last fields of most writes. */
-const asWritten = { writeConcern, identity: optional(identity) };
+const writeFields = { writeConcern, identity: optional(identity) };
 
 /** Encoded like a flag, with a third value that is sent only from cluster version 5. */
 const locality = sentAs<boolean | "gap", "no" | "yes" | "gap">(word(["no", "yes", "gap"]), {
@@ -189,7 +189,7 @@ export const dataRequest = union({
     soft: omittable(flag, false),
     local,
   }),
-  touch: struct({ ...item, ttl, ...asWritten }),
+  touch: struct({ ...item, ttl, ...writeFields }),
   increment: struct({
     ...item,
     /** A safe integer, may be negative. */
@@ -198,7 +198,7 @@ export const dataRequest = union({
     initial: signed,
     /** Applied only when the item is created. */
     ttl,
-    ...asWritten,
+    ...writeFields,
   }),
   /** One shard's part of an invalidation by tag or namespace, for the shard's owner. */
   invalidate: struct({
@@ -240,7 +240,7 @@ export const dataRequest = union({
     ttlJitterPct: optional(counter()),
     tags: list(text()),
     graceMs: optional(counter()),
-    ...asWritten,
+    ...writeFields,
     /** Whether it completes a write-through, which linked clusters must learn of. */
     isWrite: omittable(since(4, optional(flag), undefined), undefined),
   }),
@@ -258,8 +258,8 @@ export const dataRequest = union({
     isReplay: unsent<boolean>(),
     /** Whether the step is read-only, so that replicas may serve it like a `get`. */
     isRead: flag,
-    ...asWritten,
-    ...asRead,
+    ...writeFields,
+    ...readFields,
     /** How long the caller is willing to block, in milliseconds. */
     waitMs: omittable(since(3, counter(), 0), 0),
     /** The time already waited, which determines the position in the queue. */
@@ -281,7 +281,7 @@ export const dataRequest = union({
     looks: counter(),
     /** How many bytes of each value to return. */
     headBytes: counter(),
-    ...asRead,
+    ...readFields,
   }),
   /**
    * A write in a write-behind namespace (PROTOCOL §14). Used since cluster version 2, like all
@@ -295,7 +295,7 @@ export const dataRequest = union({
       increment: struct({ delta: signed, initial: signed }),
     }),
     ttl,
-    ...asWritten,
+    ...writeFields,
   }),
   /** Lists and resolves a shard's dirty items that the origin rejected. */
   refused: struct({

@@ -28,9 +28,9 @@ export function criticalDomain(
   const voting = nodes.filter(({ id }) => voters.includes(id));
   for (const domainOf of [zoneOf, machineOf]) {
     for (const voter of voting) {
-      const isBeside = (node: Location): boolean => domainOf(node) === domainOf(voter);
-      const votes = voting.filter(isBeside).length;
-      if (votes < 2 || 2 * votes < voters.length || nodes.every(isBeside)) continue;
+      const isInDomain = (node: Location): boolean => domainOf(node) === domainOf(voter);
+      const votes = voting.filter(isInDomain).length;
+      if (votes < 2 || 2 * votes < voters.length || nodes.every(isInDomain)) continue;
       const name = domainOf === zoneOf ? `zone ${voter.zone}` : `machine ${machineOf(voter)}`;
       return { name, votes };
     }

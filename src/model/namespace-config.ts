@@ -83,7 +83,7 @@ type Range = { readonly min: number; readonly max?: number; readonly noneAllowed
 /** `since` is the cluster version that introduced a setting, if not the first. */
 type SettingSpec<T> = Pick<Common<T>, "default" | "help" | "since" | "newDefault">;
 
-function asOf<T>(shape: Shape<T>, spec: SettingSpec<T>): Shape<T> {
+function versioned<T>(shape: Shape<T>, spec: SettingSpec<T>): Shape<T> {
   return spec.since === undefined ? shape : since(spec.since, shape, spec.default);
 }
 
@@ -92,7 +92,7 @@ function choice<T extends string>(
   words: readonly T[],
   spec: SettingSpec<T> & Pick<Choice<T>, "later">,
 ): Choice<T> {
-  return { kind: "choice", name, allowed: words, shape: asOf(word(words), spec), ...spec };
+  return { kind: "choice", name, allowed: words, shape: versioned(word(words), spec), ...spec };
 }
 
 function quantity(
@@ -101,15 +101,15 @@ function quantity(
   range: Range & SettingSpec<number>,
 ): Quantity {
   const max = { bytes: 2 ** 50, count: 2 ** 50, ms: limits.ttlMsMax, percent: 100 }[kind];
-  return { kind, name, max, noneAllowed: false, shape: asOf(counter(), range), ...range };
+  return { kind, name, max, noneAllowed: false, shape: versioned(counter(), range), ...range };
 }
 
 function toggle(name: string, spec: SettingSpec<boolean>): Toggle {
-  return { kind: "toggle", name, shape: asOf(flag, spec), ...spec };
+  return { kind: "toggle", name, shape: versioned(flag, spec), ...spec };
 }
 
 function letters(name: string, allowed: string, spec: SettingSpec<string>): Letters {
-  return { kind: "letters", name, letters: allowed, shape: asOf(text(), spec), ...spec };
+  return { kind: "letters", name, letters: allowed, shape: versioned(text(), spec), ...spec };
 }
 
 /** The flags of Redis' `notify-keyspace-events`, except `m`: reads emit no events here. */

@@ -17,7 +17,7 @@ export function homeSlotOf(namespace: NamespaceId): Slot {
 }
 
 /** Returns the stored form of a key, prefixed with the tag. */
-export function behind(tag: Uint8Array, key: Uint8Array): Uint8Array {
+export function withHomeTag(tag: Uint8Array, key: Uint8Array): Uint8Array {
   const stored = new Uint8Array(tag.length + key.length);
   stored.set(tag);
   stored.set(key, tag.length);

@@ -12,7 +12,7 @@ import type { Sequence, Slot } from "./ids.js";
 import { tagOf } from "./slot.js";
 
 /** No UTF-8 text starts with this prefix, and requests for such keys are rejected. */
-const mark = [0xff, 0x70] as const;
+const marker = [0xff, 0x70] as const;
 const [openBrace, closeBrace] = [0x7b, 0x7d];
 const idBytes = 15;
 const keyBytes = idBytes + 4;
@@ -20,7 +20,7 @@ const keyBytes = idBytes + 4;
 /** Returns the key prefix of an item's pages. */
 export function pagesId(slot: Slot, last: Sequence, at: number): Uint8Array {
   const id = Uint8Array.of(
-    ...mark,
+    ...marker,
     openBrace,
     ...tagOf(slot),
     closeBrace,
@@ -54,12 +54,12 @@ export function pageKey(id: Uint8Array, page: number, key = pooledBytes(keyBytes
 
 /** Returns false if a key with this length and first byte cannot be a page key. */
 export function mayBePageKey(first: number | undefined, length: number): boolean {
-  return length === keyBytes && first === mark[0];
+  return length === keyBytes && first === marker[0];
 }
 
 export function isPageKey(key: Uint8Array): boolean {
   if (!mayBePageKey(key[0], key.length)) return false;
-  return key[1] === mark[1] && key[2] === openBrace && key[5] === closeBrace;
+  return key[1] === marker[1] && key[2] === openBrace && key[5] === closeBrace;
 }
 
 /** The id in a page's key, as text with one character for each byte. */

@@ -16,7 +16,7 @@ type Seen = {
   readonly sequences: readonly Sequence[];
 };
 
-const nothing: readonly Sequence[] = [];
+const noSequences: readonly Sequence[] = [];
 /** The maximum number of epochs tracked. Beyond it, the first and the latest ones are kept. */
 const epochsMax = 4;
 
@@ -48,7 +48,9 @@ export class SessionToken {
    * an earlier one, until a read finds that in the shard's history ⚑.
    */
   all(keySlot: Slot): readonly Sequence[] {
-    return this.#seen.find(({ lo, hi }) => lo <= keySlot && keySlot <= hi)?.sequences ?? nothing;
+    return (
+      this.#seen.find(({ lo, hi }) => lo <= keySlot && keySlot <= hi)?.sequences ?? noSequences
+    );
   }
 
   /** Records that the session has seen these slots at a sequence of their shard. */
@@ -61,12 +63,12 @@ export class SessionToken {
    * epoch.
    */
   forget(slots: SlotRange): void {
-    this.#change(slots, (sequences) => (sequences.length > 1 ? sequences.slice(-1) : nothing));
+    this.#change(slots, (sequences) => (sequences.length > 1 ? sequences.slice(-1) : noSequences));
   }
 
   /** Records that a read of the slot confirmed the shard's history up to a sequence. */
   confirm(keySlot: Slot, upTo: Sequence): void {
-    this.#seen = joined(
+    this.#seen = coalesced(
       this.#seen.map((seen) => {
         if (keySlot < seen.lo || seen.hi < keySlot || seen.sequences.length < 2) return seen;
         const last = seen.sequences.at(-1);
@@ -94,15 +96,15 @@ export class SessionToken {
         parts.push(seen);
         continue;
       }
-      if (next < lo) parts.push({ lo: next, hi: lo - 1, sequences: change(nothing) });
+      if (next < lo) parts.push({ lo: next, hi: lo - 1, sequences: change(noSequences) });
       if (seen.lo < lo) parts.push({ ...seen, hi: lo - 1 });
       parts.push({ lo, hi, sequences: change(seen.sequences) });
       if (seen.hi > hi) parts.push({ ...seen, lo: hi + 1 });
       next = hi + 1;
     }
-    if (next <= slots.hi) parts.push({ lo: next, hi: slots.hi, sequences: change(nothing) });
+    if (next <= slots.hi) parts.push({ lo: next, hi: slots.hi, sequences: change(noSequences) });
     const filled = parts.filter(({ sequences }) => sequences.length > 0);
-    this.#seen = joined(filled.sort((a, b) => a.lo - b.lo));
+    this.#seen = coalesced(filled.sort((a, b) => a.lo - b.lo));
   }
 }
 
@@ -119,16 +121,16 @@ function withSequence(sequences: readonly Sequence[], at: Sequence): readonly Se
 }
 
 /** Merges adjacent ranges with equal sequences. */
-function joined(parts: readonly Seen[]): Seen[] {
-  const whole: Seen[] = [];
+function coalesced(parts: readonly Seen[]): Seen[] {
+  const merged: Seen[] = [];
   for (const part of parts) {
-    const last = whole.at(-1);
+    const last = merged.at(-1);
     const isSame =
       last?.sequences.length === part.sequences.length &&
       last.sequences.every((at, index) => at === part.sequences[index]);
     if (isSame && last.hi + 1 === part.lo) {
-      whole[whole.length - 1] = { ...last, hi: part.hi };
-    } else whole.push(part);
+      merged[merged.length - 1] = { ...last, hi: part.hi };
+    } else merged.push(part);
   }
-  return whole;
+  return merged;
 }

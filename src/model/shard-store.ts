@@ -58,7 +58,7 @@ export class ReadResult {
    * The highest sequence that must be acknowledged before a linearizable reply: the item's record
    * if in-sync, or the delete or invalidation that caused a miss; otherwise 0.
    */
-  reveals = 0 as Sequence;
+  dependsOn = 0 as Sequence;
 
   /** A view of the value, valid as long as `bytes` is. */
   get value(): Uint8Array {
@@ -102,7 +102,7 @@ export type Evaluation =
        */
       readonly step?: {
         readonly result: Uint8Array;
-        readonly reveals: Sequence;
+        readonly dependsOn: Sequence;
         /** Keys that it deleted and then wrote again. The record shows only the write. */
         readonly recreated?: readonly Uint8Array[] | undefined;
       };
@@ -122,7 +122,7 @@ export type Evaluation =
        */
       readonly version: Sequence;
       /** See {@link ReadResult}. The reply of an in-sync mutation waits for it. */
-      readonly reveals: Sequence;
+      readonly dependsOn: Sequence;
       readonly insync: boolean;
       /** The result of a step. */
       readonly result?: Uint8Array | undefined;
@@ -145,7 +145,7 @@ export type Evaluation =
     };
 
 /** Whether a caller may load a key now. The record gives it the lease. */
-export type LoadRight =
+export type LeaseAvailability =
   | { readonly kind: "free"; readonly record: LeaseRecord }
   /** Another caller has the lease. */
   | { readonly kind: "taken" }
@@ -185,7 +185,7 @@ export type KeyPage = {
   readonly entries: readonly { readonly key: Uint8Array; readonly head: Uint8Array }[];
   readonly to: number;
   /** As in {@link ReadResult}, for the items that were found. */
-  readonly reveals: Sequence;
+  readonly dependsOn: Sequence;
 };
 
 /** Selects the items in a shard's sample. */
@@ -282,7 +282,7 @@ export type ShardStore = {
 
   /**
    * Looks up an item, and records a hit with the eviction policy. Returns true for a hit and fills
-   * `out`; false for a miss, with only `out.reveals` set. An item with expiresAt ≤ now is a miss.
+   * `out`; false for a miss, with only `out.dependsOn` set. An item with expiresAt ≤ now is a miss.
    */
   read(namespace: NamespaceId, key: Uint8Array, now: ShardTime, out: ReadResult): boolean;
 
@@ -327,7 +327,7 @@ export type ShardStore = {
   /** Whether the shard that had this slot before a merge had lost the record by a failover. */
   hadLost(slot: Slot, sequence: Sequence): boolean;
   /** Whether a caller may load a key during the next `leaseMs`. Changes nothing. */
-  loadRight(name: KeyName, now: ShardTime, leaseMs: number): LoadRight;
+  loadRight(name: KeyName, now: ShardTime, leaseMs: number): LeaseAvailability;
   /**
    * Call this after a {@link read} that hit. Returns whether to refresh the value early. The
    * probability grows as expiry nears and with the load duration (XFetch).
@@ -469,7 +469,7 @@ export type ShardStore = {
    * budgets; before the first call, a shard has only its own shares.
    * @param isReleased whether a handover has begun, so that no other shard may evict its items
    */
-  setPrimary(leads: boolean, isReleased?: boolean): void;
+  setPrimary(isPrimary: boolean, isReleased?: boolean): void;
   /**
    * Sets a primary's memory accounts: one per node with a replica, the local node last. Other
    * replicas have none.
@@ -532,7 +532,7 @@ export type CacheEngine = {
   /** A sample of the hits since the last `take`: the hashes of their keys, by shard. */
   readonly reads: { readonly isEmpty: boolean; take(): ReadonlyMap<ShardId, readonly number[]> };
   /** Evaluates a read-only step as if its namespace existed and were empty. */
-  readNothing(request: StepRequest): Evaluation;
+  evaluateEmpty(request: StepRequest): Evaluation;
   /** Notifies the listener of items removed from this node's primaries. */
   listen(listener: RemovalListener): void;
   /** Sets the source of the lag that limits TTL renewals. */

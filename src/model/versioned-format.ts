@@ -3,7 +3,7 @@
 
 import { DecodeError, Reader, Writer } from "../base/binary.js";
 import type { Shape } from "../base/shape.js";
-import { type ClusterVersion, spokenVersions } from "./cluster-version.js";
+import { type ClusterVersion, supportedVersions } from "./cluster-version.js";
 
 /** Thrown for data written in a later release's format. */
 export class NewerFormatError extends DecodeError {
@@ -11,7 +11,7 @@ export class NewerFormatError extends DecodeError {
   readonly needed: ClusterVersion;
 
   constructor(what: string, needed: ClusterVersion) {
-    const { newest } = spokenVersions;
+    const { newest } = supportedVersions;
     super(`${what} needs cluster version ${needed}; this release supports up to ${newest}`);
     this.needed = needed;
   }
@@ -46,7 +46,7 @@ export class VersionedFormat<T> {
     const actual = reader.u8();
     const version = actual - this.#first + 1;
     if (version < 1) throw new DecodeError(`${this.#what} has unknown format ${actual}`);
-    if (version > spokenVersions.newest) throw new NewerFormatError(this.#what, version);
+    if (version > supportedVersions.newest) throw new NewerFormatError(this.#what, version);
     const value = this.#shape.read(reader.at(version));
     reader.end();
     return value;

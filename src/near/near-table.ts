@@ -33,7 +33,7 @@ export type NearRead = {
   readonly namespace: NearNamespace;
   readonly key: string;
   readonly slot: Slot;
-  readonly moment: number;
+  readonly since: number;
   /** The known position of the slot's shard. */
   readonly sequence: number;
 };
@@ -112,18 +112,18 @@ export class NearTable {
   beginRead(namespace: NearNamespace, key: string, slot: Slot): NearRead | undefined {
     const { sequence } = this.#bySlot[slot] ?? noShard;
     if (sequence === 0 || ambiguous.test(key)) return undefined;
-    return { namespace, key, slot, moment: this.#logicalTime, sequence };
+    return { namespace, key, slot, since: this.#logicalTime, sequence };
   }
 
   /** Caches the result of a read, unless it was invalidated while in flight. */
   endRead(read: NearRead, fields: NearFields): void {
-    const { namespace, key, slot, moment } = read;
+    const { namespace, key, slot, since } = read;
     const changed = this.#changed[slot] ?? 0;
     // ⚑ overtaken-not-kept
     if (changed > read.sequence && changed > fields.version) return;
     // ⚑ near-item-dates-from-read
-    const item = new NearItem(read, fields, moment);
-    if (moment < this.#lastWideEvent && !this.#revalidate(item, this.#bySlot[slot] ?? noShard))
+    const item = new NearItem(read, fields, since);
+    if (since < this.#lastWideEvent && !this.#revalidate(item, this.#bySlot[slot] ?? noShard))
       return;
     const present = namespace.items.get(key);
     if (present !== undefined) {

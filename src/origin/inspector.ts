@@ -21,7 +21,7 @@ export type OriginInspection = {
 };
 
 /** The time allowed for an invalidation, even during a failover. */
-const boundMs = 5000;
+const invalidationMsMax = 5000;
 /** The timeout for loading an item from the origin. */
 const loadMsMax = 5000;
 const pollMs = 100;
@@ -38,7 +38,7 @@ export async function inspect(
   const { cache, signal } = parts;
   const keys = await cache.admin.sampleKeys(namespace, sample, { signal });
   // Load one key first, so that a table lock blocks one connection instead of the whole pool.
-  if (keys[0] !== undefined) await loaded(parts, keys[0]);
+  if (keys[0] !== undefined) await loadItem(parts, keys[0]);
   const waiting = keys.values();
   const wrongKeys: Uint8Array[] = [];
   let compared = 0;
@@ -54,16 +54,19 @@ export async function inspect(
   return { sampled: keys.length, compared, wrong, wrongKeys: wrongKeys.slice(0, reportedKeysMax) };
 }
 
-async function loaded({ source, signal }: Parts, key: Uint8Array): Promise<SourceItem | undefined> {
-  const end = new AbortController();
-  const stop = (): void => end.abort(new Error("timed out waiting for the origin"));
-  const late = setTimeout(stop, loadMsMax);
+async function loadItem(
+  { source, signal }: Parts,
+  key: Uint8Array,
+): Promise<SourceItem | undefined> {
+  const abort = new AbortController();
+  const stop = (): void => abort.abort(new Error("timed out waiting for the origin"));
+  const timer = setTimeout(stop, loadMsMax);
   signal.addEventListener("abort", stop);
   try {
     signal.throwIfAborted();
-    return await source.load(fromUtf8(key), end.signal);
+    return await source.load(fromUtf8(key), abort.signal);
   } finally {
-    clearTimeout(late);
+    clearTimeout(timer);
     signal.removeEventListener("abort", stop);
   }
 }
@@ -78,27 +81,27 @@ async function compare(
   const items = cache.namespace(namespace);
   const lookup = await items.lookup(key, { signal });
   if (lookup.status === "MISS") return "unlike";
-  const comparison = matchesRow(lookup.value, await loaded(parts, key));
+  const comparison = matchesRow(lookup.value, await loadItem(parts, key));
   if (comparison === undefined) return "unlike";
   if (comparison) return "right";
-  for (let waitedMs = 0; waitedMs < boundMs; waitedMs += pollMs) {
+  for (let waitedMs = 0; waitedMs < invalidationMsMax; waitedMs += pollMs) {
     await delay(pollMs, undefined, { signal });
     const now = await items.lookup(key, { signal });
     if (now.status === "MISS" || now.version !== lookup.version) return "right";
   }
   // With write-behind, the row may have caught up with the item in the meantime.
-  const matchesNow = matchesRow(lookup.value, await loaded(parts, key));
+  const matchesNow = matchesRow(lookup.value, await loadItem(parts, key));
   return matchesNow === false ? "wrong" : "right";
 }
 
 /** Whether a cached value matches the row in all shared fields; undefined if they share none. */
 export function matchesRow(cached: Uint8Array, item: SourceItem | undefined): boolean | undefined {
-  const value = parsed(fromUtf8(cached));
+  const value = parseExact(fromUtf8(cached));
   if (!isObject(value)) {
     return item === undefined ? undefined : Buffer.compare(cached, item.value) === 0 || undefined;
   }
   if (item === undefined) return false;
-  const row = parsed(fromUtf8(item.value));
+  const row = parseExact(fromUtf8(item.value));
   if (!isObject(row)) return undefined;
   const shared = Object.keys(value).filter((field) => Object.hasOwn(row, field));
   if (shared.length === 0) return undefined;
@@ -139,8 +142,8 @@ function isSame(cached: unknown, column: unknown): boolean {
 
 /** Compares integers digit by digit, since identity values can exceed JavaScript's precision. */
 function isSameNumber(cached: string, column: string): boolean {
-  const isWhole = [cached, column].every((text) => /^-?\d+$/.test(text));
-  if (isWhole) return BigInt(cached) === BigInt(column);
+  const areIntegers = [cached, column].every((text) => /^-?\d+$/.test(text));
+  if (areIntegers) return BigInt(cached) === BigInt(column);
   if (cached.trim() === "" || Number(cached) !== Number(column)) return false;
   const digits = cached.replace(/e.*$/i, "").replace(/\D/g, "");
   const isExact = digits.replace(/^0+|0+$/g, "").length <= exactDigits;
@@ -169,7 +172,7 @@ function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
 }
 
 /** Like JSON.parse, but keeps numbers as source text. Returns undefined for invalid JSON. */
-function parsed(text: string): unknown {
+function parseExact(text: string): unknown {
   const parts = jsonParts(text);
   if (parts === undefined) {
     try {
@@ -179,7 +182,7 @@ function parsed(text: string): unknown {
       return undefined;
     }
   }
-  const read = Array.from(parts, ([name, part]) => [name, parsed(part)] as const);
+  const read = Array.from(parts, ([name, part]) => [name, parseExact(part)] as const);
   const isArray = text.trimStart().startsWith("[");
   return isArray ? read.map(([, value]) => value) : Object.fromEntries(read);
 }

@@ -5,7 +5,7 @@ import { Database, databaseProblem } from "../postgres/database.js";
 import { loadPg } from "../postgres/packages.js";
 import { type CacheClient, connect } from "../sdk/cache-client.js";
 import { type OriginFinding, tableInSql } from "./check/finding.js";
-import { fenceFindings, logFindings, rowFindings } from "./check/origin-trial.js";
+import { fenceFindings, replicationFindings, rowFindings } from "./check/origin-trial.js";
 import { queryFindings } from "./check/query-findings.js";
 import { serverFindings, serverOf, versionMin } from "./check/server-findings.js";
 import { tableFindings } from "./check/table-findings.js";
@@ -49,7 +49,7 @@ export async function checkOrigin(
   if (tables.length > 0 || areAllRead) {
     // The replication test would only fail while a server requirement is unmet.
     const isPossible = !findings.some(({ isNeeded }) => isNeeded);
-    if (isPossible) findings.push(...(await logFindings(parts)));
+    if (isPossible) findings.push(...(await replicationFindings(parts)));
     const others = await queryFindings(database, settings);
     findings.push(...others);
     const problems = new Set(others.map(({ problem }) => problem));

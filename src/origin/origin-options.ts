@@ -130,7 +130,7 @@ const databaseUrl = z
     "names several servers; name only the primary, or a proxy in front of it",
   )
   .refine(
-    isReadable,
+    isUnambiguousUrl,
     "is not a valid URL; in a password, write " +
       "%23 for #, %2F for /, %3F for ?, %25 for % and %40 for @",
   );
@@ -302,12 +302,12 @@ export function followedTables({
     const followed = mappings.filter(({ follows }) => follows);
     return followed.length === 0 ? [] : { ...table, mappings: followed };
   });
-  const others = queries === "all" ? [] : queries.filter((one) => !mapped.some(isAt(one)));
+  const others = queries === "all" ? [] : queries.filter((one) => !mapped.some(isSameTable(one)));
   return [...mapped, ...others.map((table) => ({ ...table, mappings: [] }))];
 }
 
 /** Creates a predicate that matches tables with this schema and name. */
-export function isAt({ schema, table }: QualifiedTable): (other: QualifiedTable) => boolean {
+export function isSameTable({ schema, table }: QualifiedTable): (other: QualifiedTable) => boolean {
   return (other) => other.schema === schema && other.table === table;
 }
 
@@ -324,12 +324,13 @@ function namespaceOf(name: string, context: z.RefinementCtx): string {
 }
 
 /** Whether a URL parser would split the user, password and host as intended. */
-function isReadable(url: string): boolean {
+function isUnambiguousUrl(url: string): boolean {
   const [, authority = "", rest = ""] = /^[a-z]+:\/\/([^/?#]*)(.*)$/s.exec(url) ?? [];
   // One of these characters in a password would truncate it.
-  const isCut = !authority.includes("@") && /^[^?]*@/.test(rest);
-  const isCutInQuery = authority.includes(":") && !authority.includes("@") && rest.includes("@");
-  if (isCut || isCutInQuery || rest.includes("#")) return false;
+  const isTruncated = !authority.includes("@") && /^[^?]*@/.test(rest);
+  const isTruncatedAtQuery =
+    authority.includes(":") && !authority.includes("@") && rest.includes("@");
+  if (isTruncated || isTruncatedAtQuery || rest.includes("#")) return false;
   try {
     // Without a host in the URL, the query string specifies it.
     const { username, password } = new URL(url.replace("@/", "@host/"), "postgres://base");

@@ -10,7 +10,7 @@ import { limits } from "../model/limits.js";
 import type { CacheClient } from "../sdk/cache-client.js";
 import { inspect, type OriginInspection } from "./inspector.js";
 import { type Source, type SourceItem, UnknownOutcome } from "./sources/source.js";
-import { textIn } from "./sources/table-rows.js";
+import { decodeText } from "./sources/table-rows.js";
 
 export type TaskCounts = {
   loads: number;
@@ -87,7 +87,7 @@ export class OriginTasks {
     }
     if (write && source?.write !== undefined) {
       this.counts.writes++;
-      const key = textIn(write.key);
+      const key = decodeText(write.key);
       const item = await source.write(key, write.value ?? undefined, signal);
       const isRetained = item === undefined || item.value.length <= limits.valueBytesMax;
       return resultOf(isRetained ? item : { value: emptyBytes, tags: [], ttlMs: 0 });

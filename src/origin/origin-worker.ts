@@ -9,7 +9,7 @@ import type { ChangeFeed } from "../changes/change-feed.js";
 import type { Targets } from "../changes/targets.js";
 import { clusterOf, Importer, type ImportStatus } from "../importer/index.js";
 import type { Logger } from "../ports/logger.js";
-import { Database, databaseProblem, fix } from "../postgres/database.js";
+import { checkHint, Database, databaseProblem } from "../postgres/database.js";
 import { loadPg } from "../postgres/packages.js";
 import { type CacheClient, connect } from "../sdk/cache-client.js";
 import { NodeLinks, type NodeLinksParts } from "../sdk/node-links.js";
@@ -82,9 +82,9 @@ type Databases = { readonly primary: Database; readonly replicas: readonly Datab
 /** Connections for replication queries, so that loads never delay an invalidation. */
 const followerConnections = 3;
 /** Retry delays. A standby worker polls quickly, since the active one may stop at any time. */
-const waitingMs = 500;
-const failedMsMin = 250;
-const failedMsMax = 10_000;
+const standbyRetryMs = 500;
+const retryMsMin = 250;
+const retryMsMax = 10_000;
 const importRetryMs = 1000;
 /** The interval of automatic inspections, and the sample size per namespace. */
 const inspectionEveryMs = 10_000;
@@ -99,7 +99,7 @@ const inspectionSample = 50;
 export class OriginWorker implements AsyncDisposable {
   readonly #settings: OriginSettings;
   readonly #reports: OriginReports;
-  readonly #end = new AbortController();
+  readonly #abort = new AbortController();
   readonly #cache: CacheClient;
   readonly #invalidations: Invalidations;
   readonly #databases: Databases | undefined;
@@ -120,7 +120,7 @@ export class OriginWorker implements AsyncDisposable {
   #gap: Gap | undefined;
   /** The last log position that the previous stream received. */
   #followed = 0n;
-  readonly #working: Promise<unknown>;
+  readonly #running: Promise<unknown>;
   #importer: Importer | undefined;
 
   private constructor(
@@ -148,9 +148,9 @@ export class OriginWorker implements AsyncDisposable {
       perform: (task) => this.#tasks.perform(task),
     });
     // Every pending operation of the worker listens to this signal.
-    setMaxListeners(0, this.#end.signal);
+    setMaxListeners(0, this.#abort.signal);
     const importing = this.#import(parts.dial);
-    this.#working = Promise.all([this.#work(), this.#inspectPeriodically(), importing]);
+    this.#running = Promise.all([this.#run(), this.#inspectPeriodically(), importing]);
   }
 
   /**
@@ -166,7 +166,7 @@ export class OriginWorker implements AsyncDisposable {
     const pg = postgres === undefined ? undefined : await loadPg();
     const cache = await connect(settings.client);
     const open: Database[] = [];
-    const opened = (url: string, max: number): Database => {
+    const openDatabase = (url: string, max: number): Database => {
       if (pg === undefined) throw new Error("unreachable: only databases are opened");
       const database = new Database(pg, url, max);
       open.push(database);
@@ -176,10 +176,10 @@ export class OriginWorker implements AsyncDisposable {
       postgres === undefined
         ? undefined
         : {
-            primary: opened(postgres, followerConnections),
-            replicas: replicas.map((url) => opened(url, 1)),
+            primary: openDatabase(postgres, followerConnections),
+            replicas: replicas.map((url) => openDatabase(url, 1)),
           };
-    const rows = pg && postgres ? { pg, database: opened(postgres, connections) } : undefined;
+    const rows = pg && postgres ? { pg, database: openDatabase(postgres, connections) } : undefined;
     const fence = rows && new Fence(rows.database, () => cache.map.clusterId);
     const tasks = new OriginTasks(cache, sourcesOf(settings, rows && fence && { ...rows, fence }));
     const close = () => Promise.all(open.map((one) => one[Symbol.asyncDispose]()));
@@ -208,7 +208,7 @@ export class OriginWorker implements AsyncDisposable {
    * @throws {RangeError} when the namespace has no key mapping
    */
   inspect(namespace: string, sample: number): Promise<OriginInspection> {
-    return this.#tasks.inspect(namespace, sample, this.#end.signal);
+    return this.#tasks.inspect(namespace, sample, this.#abort.signal);
   }
 
   /**
@@ -218,10 +218,10 @@ export class OriginWorker implements AsyncDisposable {
    */
   async close({ keepsPosition = false }: { readonly keepsPosition?: boolean } = {}): Promise<void> {
     this.#keepsPosition = keepsPosition;
-    this.#end.abort();
+    this.#abort.abort();
     this.#links.close();
-    await this.#working;
-    this.#enter("closed");
+    await this.#running;
+    this.#setState("closed");
     await this.#close();
     await this.#cache.close();
   }
@@ -247,28 +247,30 @@ export class OriginWorker implements AsyncDisposable {
     };
   }
 
-  async #work(): Promise<void> {
-    const { signal } = this.#end;
+  async #run(): Promise<void> {
+    const { signal } = this.#abort;
     const databases = this.#databases;
     const tables = followedTables(this.#settings);
     const isIdle = tables.length === 0 && this.#settings.queries === undefined;
     if (databases === undefined || isIdle) {
-      this.#enter("serving");
+      this.#setState("serving");
       return;
     }
-    let pauseMs = failedMsMin;
+    let pauseMs = retryMsMin;
     while (!signal.aborted) {
       try {
         await this.#follow(databases, () => {
-          pauseMs = failedMsMin;
+          pauseMs = retryMsMin;
         });
       } catch (error) {
         if (signal.aborted) return;
-        if (error instanceof SlotInUse) this.#enter("waiting");
-        else this.#failed(error);
+        if (error instanceof SlotInUse) this.#setState("waiting");
+        else this.#fail(error);
         const isWaiting = this.#state === "waiting";
-        await delay(isWaiting ? waitingMs : pauseMs, undefined, { signal }).catch(() => undefined);
-        if (!isWaiting) pauseMs = Math.min(2 * pauseMs, failedMsMax);
+        await delay(isWaiting ? standbyRetryMs : pauseMs, undefined, { signal }).catch(
+          () => undefined,
+        );
+        if (!isWaiting) pauseMs = Math.min(2 * pauseMs, retryMsMax);
       }
     }
   }
@@ -277,15 +279,15 @@ export class OriginWorker implements AsyncDisposable {
    * Follows the source Redis, if there is one. It may be down for a while when the worker starts.
    */
   async #import(dial: NodeLinksParts["dial"]): Promise<void> {
-    const { signal } = this.#end;
+    const { signal } = this.#abort;
     const options = this.#settings.import;
     const parts = { cache: this.#cache, dial, logger: this.#reports.logger };
     while (options !== undefined && !signal.aborted && this.#importer === undefined) {
       try {
         this.#importer = await Importer.start(options, parts);
-        this.#waitsFor("import", undefined);
+        this.#setWaitReason("import", undefined);
       } catch (error) {
-        this.#waitsFor("import", databaseProblem(error));
+        this.#setWaitReason("import", databaseProblem(error));
         await delay(importRetryMs, undefined, { signal }).catch(() => undefined);
       }
     }
@@ -304,7 +306,7 @@ export class OriginWorker implements AsyncDisposable {
         cacheId: this.#cache.map.clusterId,
         client: this.#cache,
         followed: this.#followed,
-        signal: this.#end.signal,
+        signal: this.#abort.signal,
         invalidate: (targets, signal) => this.#invalidate(targets, signal),
         countItems: (namespace) => this.#countItems(namespace),
         clear: (suspect, signal) => this.#clear(suspect, signal),
@@ -317,7 +319,7 @@ export class OriginWorker implements AsyncDisposable {
         onFollowing: (feed, gap) => {
           this.#feed = feed;
           onFollowing();
-          this.#follows(gap);
+          this.#onFollowing(gap);
         },
         onSlot: () => {
           this.#hasSlot = true;
@@ -325,7 +327,7 @@ export class OriginWorker implements AsyncDisposable {
           this.#links.report();
         },
         keepsPosition: () => this.#keepsPosition,
-        onWaiting: (subject, reason) => this.#waitsFor(subject, reason),
+        onWaiting: (subject, reason) => this.#setWaitReason(subject, reason),
       });
     } finally {
       this.#hasSlot = false;
@@ -345,13 +347,16 @@ export class OriginWorker implements AsyncDisposable {
   }
 
   async #invalidate(targets: Targets, signal: AbortSignal): Promise<void> {
-    await this.#invalidations.send(targets, { signal, onFailure: (error) => this.#record(error) });
+    await this.#invalidations.send(targets, {
+      signal,
+      onFailure: (error) => this.#recordError(error),
+    });
     this.#counts.invalidated += targets.size;
     if (this.#state === "following") this.#problem = undefined;
   }
 
   async #countItems(namespace: string): Promise<number> {
-    const { signal } = this.#end;
+    const { signal } = this.#abort;
     const { stats } = await this.#cache.admin.namespaceStats({ name: namespace }, { signal });
     return stats[0]?.items ?? 0;
   }
@@ -366,7 +371,7 @@ export class OriginWorker implements AsyncDisposable {
 
   /** The worker that follows the WAL also checks for stale items. */
   async #inspectPeriodically(): Promise<void> {
-    const { signal } = this.#end;
+    const { signal } = this.#abort;
     if (!this.#settings.inspects) return;
     while (!signal.aborted) {
       await delay(inspectionEveryMs, undefined, { signal }).catch(() => undefined);
@@ -382,17 +387,17 @@ export class OriginWorker implements AsyncDisposable {
     }
   }
 
-  #follows(gap: Gap | undefined): void {
+  #onFollowing(gap: Gap | undefined): void {
     this.#gap = gap;
     if (gap === undefined) {
-      if (this.#state !== "following") this.#enter("following");
+      if (this.#state !== "following") this.#setState("following");
       return;
     }
-    const reason = `${gap.reason}; ${fix}`;
-    if (this.#state !== "failing" || this.#problem !== reason) this.#failed(new Error(reason));
+    const reason = `${gap.reason}; ${checkHint}`;
+    if (this.#state !== "failing" || this.#problem !== reason) this.#fail(new Error(reason));
   }
 
-  #waitsFor(subject: string, reason: string | undefined): void {
+  #setWaitReason(subject: string, reason: string | undefined): void {
     if (this.#waits.get(subject) === reason) return;
     if (reason === undefined) {
       this.#waits.delete(subject);
@@ -402,12 +407,12 @@ export class OriginWorker implements AsyncDisposable {
     this.#reports.logger?.warn("origin worker is blocked", { reason });
   }
 
-  #failed(error: unknown): void {
-    this.#enter("failing");
-    this.#record(error);
+  #fail(error: unknown): void {
+    this.#setState("failing");
+    this.#recordError(error);
   }
 
-  #record(error: unknown): void {
+  #recordError(error: unknown): void {
     const reason = databaseProblem(error);
     this.#counts.failures++;
     if (reason !== this.#problem) {
@@ -416,7 +421,7 @@ export class OriginWorker implements AsyncDisposable {
     this.#problem = reason;
   }
 
-  #enter(state: OriginState): void {
+  #setState(state: OriginState): void {
     const isNew = state !== this.#state;
     this.#state = state;
     this.#problem = undefined;

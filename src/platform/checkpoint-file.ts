@@ -10,9 +10,9 @@ import { syncPath } from "./sync-path.js";
 
 const fileName = "copies";
 /** Length and checksum before each part. */
-const headBytes = 8;
+const headerBytes = 8;
 /** The trailer: the last part's length, and a magic number that marks a complete file. */
-const endBytes = 8;
+const trailerBytes = 8;
 const trailerMagic = 0x68_66_63_31;
 /** Far larger than any part, including the summary of all shards. */
 const partBytesMax = 512 * 1024 * 1024;
@@ -28,13 +28,13 @@ const syncBytes = 64 * 1024 * 1024;
 /** Opens the previous process's checkpoint in a data directory, if there is one. */
 export async function openCheckpoints(directory: string): Promise<Checkpoints> {
   const path = join(directory, fileName);
-  const summary = await summaryIn(path);
+  const summary = await readSummary(path);
   let discarded: Promise<void> = Promise.resolve();
   return {
     summary: summary?.summary,
     damage: summary?.damage,
-    read(take, done) {
-      readParts(path, summary?.at ?? 0, take).then(() => done(undefined), notify(done));
+    read(onPart, done) {
+      readParts(path, summary?.at ?? 0, onPart).then(() => done(undefined), notify(done));
     },
     discard() {
       // The next `write` tries again.
@@ -53,16 +53,16 @@ function notify(done: (error: StoreError) => void): (error: unknown) => void {
 }
 
 /** The last part and where it begins, or why there is none; undefined when there is no file. */
-async function summaryIn(
+async function readSummary(
   path: string,
 ): Promise<{ summary?: Uint8Array; at?: number; damage?: string } | undefined> {
   let file: FileHandle | undefined;
   try {
     file = await open(path, "r");
     const { size } = await file.stat();
-    const end = await bytesAt(file, Math.max(0, size - endBytes), endBytes);
+    const end = await bytesAt(file, Math.max(0, size - trailerBytes), trailerBytes);
     if (end.readUInt32LE(4) !== trailerMagic) return { damage: "the file is truncated" };
-    const at = size - endBytes - headBytes - end.readUInt32LE(0);
+    const at = size - trailerBytes - headerBytes - end.readUInt32LE(0);
     return { summary: await partAt(file, at), at };
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
@@ -75,7 +75,7 @@ async function summaryIn(
 async function readParts(
   path: string,
   end: number,
-  take: (part: Uint8Array) => boolean,
+  onPart: (part: Uint8Array) => boolean,
 ): Promise<void> {
   const file = await open(path, "r");
   try {
@@ -95,7 +95,7 @@ async function readParts(
     // Read the next block while this one's parts are processed.
     for (let at = 0, nextBlock = blockAt(0, 0); nextBlock !== undefined; ) {
       const block: Buffer = await nextBlock;
-      const { parts, bytes, nextBytes } = partsIn(block, at);
+      const { parts, bytes, nextBytes } = parseBlock(block, at);
       if (at + bytes < end && at + bytes + nextBytes > end) {
         throw new Error("the last part is incomplete");
       }
@@ -103,8 +103,8 @@ async function readParts(
       let pauseAt = performance.now() + sliceMs;
       for (const { part, checksum } of parts) {
         if (crc32(part) !== checksum) throw new Error(`damaged at byte ${at}`);
-        at += headBytes + part.length;
-        if (!take(part)) return;
+        at += headerBytes + part.length;
+        if (!onPart(part)) return;
         // Yield between parts, so that the node can do other work.
         if (performance.now() < pauseAt) continue;
         await new Promise(setImmediate);
@@ -124,14 +124,14 @@ type Block = {
 };
 
 /** Parses the complete parts of a block that starts at this file offset. */
-function partsIn(block: Buffer, at: number): Block {
+function parseBlock(block: Buffer, at: number): Block {
   const parts: Block["parts"][number][] = [];
   for (let bytes = 0; ; ) {
-    const length = bytes + headBytes <= block.length ? block.readUInt32LE(bytes) : 0;
+    const length = bytes + headerBytes <= block.length ? block.readUInt32LE(bytes) : 0;
     if (length > partBytesMax) throw new Error(`damaged at byte ${at + bytes}`);
-    const nextBytes = headBytes + length;
+    const nextBytes = headerBytes + length;
     if (bytes + nextBytes > block.length) return { parts, bytes, nextBytes };
-    const part = new Uint8Array(block.buffer, block.byteOffset + bytes + headBytes, length);
+    const part = new Uint8Array(block.buffer, block.byteOffset + bytes + headerBytes, length);
     parts.push({ part, checksum: block.readUInt32LE(bytes + 4) });
     bytes += nextBytes;
   }
@@ -139,10 +139,10 @@ function partsIn(block: Buffer, at: number): Block {
 
 /** @throws {Error} when the part is corrupt */
 async function partAt(file: FileHandle, at: number): Promise<Uint8Array> {
-  const head = await bytesAt(file, at, headBytes);
+  const head = await bytesAt(file, at, headerBytes);
   const length = head.readUInt32LE(0);
   if (length > partBytesMax) throw new Error(`damaged at byte ${at}`);
-  const part = await bytesAt(file, at + headBytes, length);
+  const part = await bytesAt(file, at + headerBytes, length);
   if (crc32(part) !== head.readUInt32LE(4)) throw new Error(`damaged at byte ${at}`);
   return part;
 }
@@ -167,12 +167,12 @@ async function writeParts(path: string, parts: Iterator<Uint8Array>): Promise<vo
   const temporary = `${path}.new`;
   const file = await open(temporary, "w");
   try {
-    let gathered: Uint8Array[] = [];
+    let buffered: Uint8Array[] = [];
     let bytes = 0;
     let last = 0;
     let unsynced = 0;
-    const put = async (some: readonly Uint8Array[], length: number): Promise<void> => {
-      if ((await file.writev(some)).bytesWritten < length) {
+    const put = async (chunks: readonly Uint8Array[], length: number): Promise<void> => {
+      if ((await file.writev(chunks)).bytesWritten < length) {
         throw new Error("short write; the disk may be full");
       }
       // Sync incrementally, so that little remains at the end, when time is short.
@@ -185,28 +185,28 @@ async function writeParts(path: string, parts: Iterator<Uint8Array>): Promise<vo
     let writing = Promise.resolve();
     const flush = async (): Promise<void> => {
       await writing;
-      writing = put(gathered, bytes);
+      writing = put(buffered, bytes);
       // It is awaited before the next write.
       writing.catch(() => undefined);
-      gathered = [];
+      buffered = [];
       bytes = 0;
     };
     for (let next = parts.next(); next.done !== true; next = parts.next()) {
-      const head = Buffer.alloc(headBytes);
+      const head = Buffer.alloc(headerBytes);
       last = next.value.length;
       head.writeUInt32LE(last, 0);
       head.writeUInt32LE(crc32(next.value), 4);
-      gathered.push(head, next.value);
-      bytes += headBytes + last;
+      buffered.push(head, next.value);
+      bytes += headerBytes + last;
       // Yield between parts, so that the node can do other work.
       if (bytes >= writeBytes) await flush();
       else await new Promise(setImmediate);
     }
-    const end = Buffer.alloc(endBytes);
+    const end = Buffer.alloc(trailerBytes);
     end.writeUInt32LE(last, 0);
     end.writeUInt32LE(trailerMagic, 4);
-    gathered.push(end);
-    bytes += endBytes;
+    buffered.push(end);
+    bytes += trailerBytes;
     await flush();
     await writing;
     await file.sync();

@@ -20,7 +20,7 @@ export class DurableMark {
   /** The number, or 0 if it is missing or torn. */
   read(): number {
     const bytes = new Uint8Array(markBytes);
-    return markIn(bytes.subarray(0, readSync(this.#file, bytes, 0, markBytes, 0)));
+    return decodeMark(bytes.subarray(0, readSync(this.#file, bytes, 0, markBytes, 0)));
   }
 
   /** Replaces the number. The write goes to the page cache, so it does not wait for the disk. */
@@ -36,7 +36,7 @@ export class DurableMark {
 }
 
 /** Decodes a mark file's contents. Returns 0 if they are torn. */
-export function markIn(bytes: Uint8Array): number {
+export function decodeMark(bytes: Uint8Array): number {
   if (bytes.length !== markBytes) return 0;
   const reader = new Reader(bytes);
   const batch = reader.f64();

@@ -3,12 +3,12 @@
 
 const signals = ["SIGTERM", "SIGINT", "SIGHUP"] as const;
 
-let present: ((signal: NodeJS.Signals) => void) | undefined;
+let handler: ((signal: NodeJS.Signals) => void) | undefined;
 
 /** Sets the handler, replacing the previous one. */
-export function onEndSignal(end: (signal: NodeJS.Signals) => void): void {
-  if (present === undefined) {
-    for (const signal of signals) process.on(signal, () => present?.(signal));
+export function onEndSignal(listener: (signal: NodeJS.Signals) => void): void {
+  if (handler === undefined) {
+    for (const signal of signals) process.on(signal, () => handler?.(signal));
   }
-  present = end;
+  handler = listener;
 }

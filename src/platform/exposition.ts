@@ -21,10 +21,10 @@ const bounds = Array.from({ length: latencyBuckets }, (_, at) => at)
 /** The number of characters encoded per chunk. */
 const chunkLength = 64 * 1024;
 
-/** @param isShown whether the caller is authorized to see a row with these labels */
+/** @param isVisible whether the caller is authorized to see a row with these labels */
 export async function exposition(
   families: Iterable<Family>,
-  isShown: (labels: MetricLabels) => boolean,
+  isVisible: (labels: MetricLabels) => boolean,
 ): Promise<Buffer> {
   const slices = new Slices();
   const chunks: Buffer[] = [];
@@ -33,7 +33,7 @@ export async function exposition(
     const escaped = help.replace(/\\/g, "\\\\").replace(/\n/g, "\\n");
     let head = `# HELP ${name} ${escaped}\n# TYPE ${name} ${kind}\n`;
     for (const row of rows) {
-      if (!isShown(row.labels)) continue;
+      if (!isVisible(row.labels)) continue;
       text += head + ("latencies" in row ? durationLines(name, row) : line(name, row));
       head = "";
       // Encoding all of it at once would take as long as several slices.

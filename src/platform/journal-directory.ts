@@ -19,7 +19,7 @@ import { dirname, join } from "node:path";
 import { crc32 } from "node:zlib";
 import type { JournalFiles, SetAsideJournal } from "../ports/journal-files.js";
 import type { StoreError } from "../ports/log-store.js";
-import { DurableMark, markIn } from "./durable-mark.js";
+import { DurableMark, decodeMark } from "./durable-mark.js";
 import { SetAsideFolder } from "./set-aside-folder.js";
 import { syncPath } from "./sync-path.js";
 
@@ -35,7 +35,7 @@ type OpenFile = {
   readonly mark: DurableMark;
   bytes: number;
   syncs: number;
-  isListed: boolean;
+  isEntrySynced: boolean;
 };
 type Done = (error: StoreError | undefined) => void;
 
@@ -81,7 +81,7 @@ export class JournalDirectory implements JournalFiles {
       // An earlier file with this number may have left its mark.
       mark.write(0);
       const descriptor = openSync(this.pathOf(file), "wx", 0o600);
-      this.#open.set(file, { descriptor, mark, bytes: 0, syncs: 0, isListed: false });
+      this.#open.set(file, { descriptor, mark, bytes: 0, syncs: 0, isEntrySynced: false });
     } catch (error) {
       mark.close();
       throw error;
@@ -108,15 +108,15 @@ export class JournalDirectory implements JournalFiles {
     const { bytes } = opened;
     const end = (error: Error | null): void => {
       if (error === null) {
-        opened.isListed = true;
-        attempt(() => opened.mark.write(bytes));
+        opened.isEntrySynced = true;
+        ignoreFailure(() => opened.mark.write(bytes));
       }
       opened.syncs--;
       if (!this.#open.has(file)) release(opened);
       done(error ?? undefined);
     };
     opened.syncs++;
-    if (opened.isListed) fdatasync(opened.descriptor, end);
+    if (opened.isEntrySynced) fdatasync(opened.descriptor, end);
     else this.#syncWithFolders(file).then(() => end(null), end);
   }
 
@@ -146,7 +146,7 @@ export class JournalDirectory implements JournalFiles {
 
   syncedBytes(file: number, done: (bytes: number) => void): void {
     void readFile(this.markPathOf(file))
-      .then(markIn, () => 0)
+      .then(decodeMark, () => 0)
       .then(done);
   }
 
@@ -162,7 +162,7 @@ export class JournalDirectory implements JournalFiles {
   freeBytes(): number {
     const at = performance.now();
     if (this.#uncheckedBytes >= checkedBytes || at >= this.#checked.at + checkedMs) {
-      this.#checked = { at, freeBytes: availableIn(this.#directory) - this.#reserveBytes };
+      this.#checked = { at, freeBytes: freeBytesIn(this.#directory) - this.#reserveBytes };
       this.#uncheckedBytes = 0;
     }
     return this.#checked.freeBytes - this.#uncheckedBytes;
@@ -197,11 +197,11 @@ export class JournalDirectory implements JournalFiles {
 function release({ descriptor, mark, syncs }: OpenFile): void {
   if (syncs > 0) return;
   close(descriptor, () => undefined);
-  attempt(() => mark.close());
+  ignoreFailure(() => mark.close());
 }
 
 /** A stale mark is safe: it only detects fewer truncations. */
-function attempt(changeMark: () => void): void {
+function ignoreFailure(changeMark: () => void): void {
   try {
     changeMark();
   } catch {
@@ -210,7 +210,7 @@ function attempt(changeMark: () => void): void {
 }
 
 /** If the file system does not report free space, failed writes will reveal a full disk. */
-function availableIn(directory: string): number {
+function freeBytesIn(directory: string): number {
   try {
     const { bavail, bsize } = statfsSync(existsSync(directory) ? directory : dirname(directory));
     return bavail * bsize;

@@ -49,8 +49,8 @@ export function checkLevelFiles(directory: string): void {
   }
 }
 
-function damaged(file: string, how: string): CacheError {
-  return new CacheError("CORRUPT", `${file} is damaged: ${how}`);
+function damaged(file: string, reason: string): CacheError {
+  return new CacheError("CORRUPT", `${file} is damaged: ${reason}`);
 }
 
 function decoding<T>(file: string, work: () => T): T {
@@ -91,12 +91,12 @@ function recordAt(bytes: Uint8Array, at: number): PhysicalRecord | undefined {
  */
 function hasLaterRecord(bytes: Uint8Array, at: number): boolean {
   const nextBlock = at - (at % blockBytes) + blockBytes;
-  const begins = (where: number): boolean => {
-    const record = recordAt(bytes, where);
+  const begins = (offset: number): boolean => {
+    const record = recordAt(bytes, offset);
     return record !== undefined && (record.type === full || record.type === first);
   };
-  for (let where = at + 1; where < Math.min(nextBlock, bytes.length); where++) {
-    if (begins(where)) return true;
+  for (let offset = at + 1; offset < Math.min(nextBlock, bytes.length); offset++) {
+    if (begins(offset)) return true;
   }
   for (let block = nextBlock; block < bytes.length; block += blockBytes) {
     for (let record = recordAt(bytes, block); record !== undefined; ) {

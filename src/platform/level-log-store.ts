@@ -95,7 +95,7 @@ async function makeStore(directory: string): Promise<StoreId> {
  * @throws {DataDirectoryError} when the store is locked
  */
 export async function requireUnlocked(directory: string): Promise<void> {
-  if (hasLevelFiles(levelPath(directory))) await refuseWhenLocked(directory);
+  if (hasLevelFiles(levelPath(directory))) await throwIfLocked(directory);
 }
 
 /**
@@ -107,7 +107,7 @@ export async function openLogStore(directory: string): Promise<OpenLogStore> {
   const path = levelPath(directory);
   const version = readFormat(directory);
   if (!hasLevelFiles(path)) await formatStore(directory);
-  await refuseWhenLocked(directory);
+  await throwIfLocked(directory);
   checkLevelFiles(path);
   const database = await openDatabase(directory, { create: false });
   try {
@@ -289,7 +289,7 @@ async function openDatabase(directory: string, how: { create: boolean }): Promis
 }
 
 /** Tests the lock without changing anything, by an open that must fail because the store exists. */
-async function refuseWhenLocked(directory: string): Promise<void> {
+async function throwIfLocked(directory: string): Promise<void> {
   const options = { createIfMissing: false, errorIfExists: true };
   const probe = new Level(levelPath(directory), options);
   try {
@@ -341,8 +341,8 @@ async function readStoreId(database: Database, directory: string): Promise<Store
 
 /** Completes a store whose creation was interrupted before its first batch. */
 async function finishFormat(database: Database, directory: string): Promise<Uint8Array> {
-  const present = await database.keys({ limit: 1 }).all();
-  if (present.length > 0) throw corrupt(directory, "it has data but no store ID");
+  const existing = await database.keys({ limit: 1 }).all();
+  if (existing.length > 0) throw corrupt(directory, "it has data but no store ID");
   const value = utf8(randomIdentity.unique());
   await database.batch([{ type: "put", key: keys.storeId, value }], { sync: true });
   return value;
@@ -356,19 +356,19 @@ async function readBatchNumber(database: Database): Promise<number> {
 async function readLog(database: Database): Promise<StoredLog> {
   const entries: StoredEntry[] = [];
   for await (const [key, bytes] of database.iterator({ gte: entryPrefix, lt: entryEnd })) {
-    entries.push({ index: Number(key.slice(entryPrefix.length)), bytes: plain(bytes) });
+    entries.push({ index: Number(key.slice(entryPrefix.length)), bytes: toUint8Array(bytes) });
   }
   const hardState = await database.get(keys.hardState);
   const snapshot = await database.get(keys.snapshot);
   return {
-    hardState: hardState && plain(hardState),
-    snapshot: snapshot && plain(snapshot),
+    hardState: hardState && toUint8Array(hardState),
+    snapshot: snapshot && toUint8Array(snapshot),
     entries,
   };
 }
 
 /** A Buffer's `slice` shares its memory. The interface requires plain byte arrays. */
-function plain(bytes: Uint8Array): Uint8Array {
+function toUint8Array(bytes: Uint8Array): Uint8Array {
   return new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }
 

@@ -108,7 +108,7 @@ export const metricHelp: Readonly<Record<string, string>> = {
  * Counters without labels are initialized to 0. Prometheus sees no increase if a counter appears
  * together with its first count.
  */
-export const plainTotals: readonly string[] = [
+export const unlabeledCounters: readonly string[] = [
   "holdfast_forwards_total",
   "holdfast_invalid_items_dropped_total",
   "holdfast_journal_errors_total",

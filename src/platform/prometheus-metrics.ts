@@ -4,7 +4,7 @@
 import { collectDefaultMetrics, Registry } from "prom-client";
 import type { MetricLabels, Metrics } from "../ports/metrics.js";
 import { type DurationRow, exposition, type Family, type Row } from "./exposition.js";
-import { metricHelp, plainTotals } from "./metric-help.js";
+import { metricHelp, unlabeledCounters } from "./metric-help.js";
 
 type Series = { readonly labels: MetricLabels; value: number };
 
@@ -24,13 +24,13 @@ type ExternalMetric = {
 /** Metrics are created on first use. That use also fixes their label names. */
 export class PrometheusMetrics implements Metrics {
   readonly #registry = new Registry();
-  readonly #counted = new Map<string, StoredMetric>();
+  readonly #stored = new Map<string, StoredMetric>();
   /** Each metric's current rows, by name. */
   readonly #families = new Map<string, () => Family>();
   #isProcessWatched = false;
 
   constructor() {
-    for (const name of plainTotals) this.count(name, 0);
+    for (const name of unlabeledCounters) this.count(name, 0);
   }
 
   get contentType(): string {
@@ -39,15 +39,15 @@ export class PrometheusMetrics implements Metrics {
 
   /**
    * All metrics in Prometheus's text format.
-   * @param seen selects the namespaces whose rows are included
+   * @param visible selects the namespaces whose rows are included
    */
-  async page(seen?: { has(namespace: string): boolean }): Promise<Buffer> {
+  async page(visible?: { has(namespace: string): boolean }): Promise<Buffer> {
     this.#watchProcess();
-    const isShown = ({ namespace }: MetricLabels): boolean =>
-      namespace === undefined || seen === undefined || seen.has(String(namespace));
+    const isVisible = ({ namespace }: MetricLabels): boolean =>
+      namespace === undefined || visible === undefined || visible.has(String(namespace));
     const families = [...this.#families.values()].map((family) => family());
-    const own = Buffer.from(`${await this.#registry.metrics()}\n`);
-    return Buffer.concat([own, await exposition(families, isShown)]);
+    const processMetrics = Buffer.from(`${await this.#registry.metrics()}\n`);
+    return Buffer.concat([processMetrics, await exposition(families, isVisible)]);
   }
 
   /** Returns the metrics as text. */
@@ -90,7 +90,7 @@ export class PrometheusMetrics implements Metrics {
   }
 
   #series(kind: "counter" | "gauge", name: string, given: MetricLabels): Series {
-    const { labelNames, series } = this.#counted.get(name) ?? this.#register(kind, name, given);
+    const { labelNames, series } = this.#stored.get(name) ?? this.#register(kind, name, given);
     const key = labelNames.map((label) => given[label] ?? "").join("\0");
     let found = series.get(key);
     if (found === undefined) {
@@ -104,7 +104,7 @@ export class PrometheusMetrics implements Metrics {
   #register(kind: "counter" | "gauge", name: string, labels: MetricLabels): StoredMetric {
     const counted: StoredMetric = { labelNames: Object.keys(labels), series: new Map() };
     const help = metricHelp[name] ?? name;
-    this.#counted.set(name, counted);
+    this.#stored.set(name, counted);
     this.#families.set(name, () => ({ name, kind, help, rows: counted.series.values() }));
     return counted;
   }

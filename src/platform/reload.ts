@@ -16,29 +16,29 @@ export type ReloadReport = {
 
 export class Reload {
   /** The configuration that the node runs with. */
-  #present: Fields;
+  #current: Fields;
   readonly #read: () => Fields;
   readonly #logger: PinoLogger;
 
   /** @param read returns the fields from the current flags and configuration file */
   constructor(read: () => Fields, logger: PinoLogger) {
     this.#read = read;
-    this.#present = read();
+    this.#current = read();
     this.#logger = logger;
   }
 
   /** @throws {CacheError} INVALID_ARGUMENT when the configuration is invalid; nothing changes */
   run(): ReloadReport {
-    const next = this.#readAgain();
-    const names = [...new Set([...this.#present.keys(), ...next.keys()])].sort();
-    const changed = names.filter((name) => this.#present.get(name) !== next.get(name));
+    const next = this.#reread();
+    const names = [...new Set([...this.#current.keys(), ...next.keys()])].sort();
+    const changed = names.filter((name) => this.#current.get(name) !== next.get(name));
     const inEffect = changed.filter((name) => name === "logLevel");
     const needRestart = changed.filter((name) => name !== "logLevel");
     if (inEffect.length > 0) {
       const wanted = next.get("logLevel") ?? "info";
       const level = logLevels.find((one) => one === wanted) ?? "info";
       this.#logger.setLevel(level);
-      this.#present = new Map(this.#present).set("logLevel", level);
+      this.#current = new Map(this.#current).set("logLevel", level);
     }
     // Log rotation relies on this. The next line goes to the new file.
     this.#logger.reopen();
@@ -47,7 +47,7 @@ export class Reload {
     return { inEffect, needRestart };
   }
 
-  #readAgain(): Fields {
+  #reread(): Fields {
     try {
       return this.#read();
     } catch (error) {

@@ -23,7 +23,7 @@ export class SetAsideFolder {
   async add(paths: readonly string[], name: string): Promise<void> {
     const folder = join(this.#root, name);
     await mkdir(folder, { recursive: true, mode: 0o700 });
-    for (const path of paths) await keep(path, join(folder, basename(path)));
+    for (const path of paths) await linkOrCopy(path, join(folder, basename(path)));
     for (const path of [folder, this.#root, dirname(this.#root)]) await syncPath(path);
     await this.#refresh();
   }
@@ -43,11 +43,11 @@ export class SetAsideFolder {
 }
 
 /** A hard link needs no space, and leaves the original to the shards that still depend on it. */
-async function keep(from: string, wanted: string): Promise<void> {
-  const [source, present] = await Promise.all([inodeOf(from), inodeOf(wanted)]);
+async function linkOrCopy(from: string, target: string): Promise<void> {
+  const [source, existing] = await Promise.all([inodeOf(from), inodeOf(target)]);
   if (source === undefined) return;
-  const to = present === undefined || present === source ? wanted : `${wanted}.${source}`;
-  if (present !== source) {
+  const to = existing === undefined || existing === source ? target : `${target}.${source}`;
+  if (existing !== source) {
     await link(from, to).catch(async () => {
       await copyFile(from, `${to}.new`);
       await rename(`${to}.new`, to);

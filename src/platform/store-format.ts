@@ -4,7 +4,7 @@
 
 import { mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { type ClusterVersion, spokenVersions } from "../model/cluster-version.js";
+import { type ClusterVersion, supportedVersions } from "../model/cluster-version.js";
 import { DataDirectoryError } from "./data-directory-error.js";
 import { renameDurably } from "./sync-path.js";
 
@@ -31,11 +31,11 @@ export function readFormat(directory: string): ClusterVersion {
       `${path} does not contain a valid format version for ${directory}`,
     );
   }
-  if (version <= spokenVersions.newest) return version;
+  if (version <= supportedVersions.newest) return version;
   throw new DataDirectoryError(
     "newer",
     `${directory} has cluster version ${version}, but this release reads up to version ` +
-      `${spokenVersions.newest}: start a newer release; nothing was changed`,
+      `${supportedVersions.newest}: start a newer release; nothing was changed`,
   );
 }
 

@@ -41,11 +41,11 @@ export class TlsListener {
     return (socket) => {
       socket.on("error", ignored);
       // A plaintext client may stay idle, as in a connection pool.
-      const late = this.#options.plainToo
+      const timeout = this.#options.plainToo
         ? undefined
         : setTimeout(() => socket.destroy(), handshakeMsMax).unref();
       socket.once("readable", () => {
-        clearTimeout(late);
+        clearTimeout(timeout);
         const first = socket.read() as Buffer | null;
         if (first === null) {
           socket.destroy();

@@ -3,7 +3,7 @@
 
 import { readFile } from "node:fs/promises";
 import { createSecureContext, type SecureContext, type SecureContextOptions } from "node:tls";
-import { savedText } from "../base/saved-text.js";
+import { decodeTextFile } from "../base/saved-text.js";
 import { type CertifiedName, certifiedNameOf } from "../model/certified-name.js";
 import type { Logger } from "../ports/logger.js";
 import type { Metrics } from "../ports/metrics.js";
@@ -107,7 +107,7 @@ export class TlsMaterial implements Disposable {
     };
     const check = async (): Promise<void> => {
       try {
-        if (await this.#renew()) {
+        if (await this.#reload()) {
           logger.info("certificates reloaded");
           this.#daysAtWarning = undefined;
         }
@@ -133,8 +133,8 @@ export class TlsMaterial implements Disposable {
   }
 
   /** Reloads the files. Returns whether they had changed. */
-  async #renew(): Promise<boolean> {
-    const texts = await textsOf(this.#paths);
+  async #reload(): Promise<boolean> {
+    const texts = await readFiles(this.#paths);
     if (texts.every((text, at) => text === this.#loaded.texts[at])) return false;
     const loaded = await load(this.#paths);
     if (
@@ -156,10 +156,10 @@ export class TlsMaterial implements Disposable {
   }
 }
 
-async function textsOf({ ca, cert, key }: TlsPaths): Promise<[string, string, string]> {
+async function readFiles({ ca, cert, key }: TlsPaths): Promise<[string, string, string]> {
   const read = async (path: string): Promise<string> => {
     try {
-      return savedText(await readFile(path));
+      return decodeTextFile(await readFile(path));
     } catch (error) {
       const { code, message } = error as NodeJS.ErrnoException;
       throw new TlsFileError(`${path} cannot be read: ${code ?? message}`);
@@ -169,15 +169,15 @@ async function textsOf({ ca, cert, key }: TlsPaths): Promise<[string, string, st
 }
 
 async function load(paths: TlsPaths): Promise<Loaded> {
-  const texts = await textsOf(paths);
+  const texts = await readFiles(paths);
   try {
-    return { texts, ...materialIn(texts, paths) };
+    return { texts, ...parseMaterial(texts, paths) };
   } catch (error) {
     throw error instanceof PemError ? new TlsFileError(error.message) : error;
   }
 }
 
-function materialIn(
+function parseMaterial(
   [caText, certText, keyText]: readonly [string, string, string],
   paths: TlsPaths,
 ): Omit<Loaded, "texts"> {

@@ -10,11 +10,11 @@ export type Checkpoints = {
   /** Why the existing checkpoint cannot be used. */
   readonly damage?: string | undefined;
   /**
-   * Passes every part except the last to `take`, in order; the bytes are valid only during the
-   * call. Stops when `take` returns false. Finally calls `done`, with an error if the data is
+   * Passes every part except the last to `onPart`, in order; the bytes are valid only during the
+   * call. Stops when `onPart` returns false. Finally calls `done`, with an error if the data is
    * damaged.
    */
-  read(take: (part: Uint8Array) => boolean, done: (error: StoreError | undefined) => void): void;
+  read(onPart: (part: Uint8Array) => boolean, done: (error: StoreError | undefined) => void): void;
   /**
    * Deletes the loaded checkpoint. No later process could use it, and journals may need the space.
    */

@@ -23,7 +23,7 @@ export const textSettings =
 
 const applicationName = "holdfast-origin";
 /** The advice for a WAL stream that omits changes. */
-export const fix = 'run "holdfast origin check" for the SQL that fixes this';
+export const checkHint = 'run "holdfast origin check" for the SQL that fixes this';
 
 const connectMsMax = 5000;
 /**
@@ -181,7 +181,7 @@ export class Database implements AsyncDisposable {
       [name],
     );
     if (row !== undefined) return row.id;
-    throw new Error(`publication ${name} does not exist; ${fix}`);
+    throw new Error(`publication ${name} does not exist; ${checkHint}`);
   }
 
   /** Whether the database limits the WAL that a slot retains. */

@@ -8,15 +8,15 @@ export type Pg = typeof PgModule;
 export type Replication = typeof ReplicationModule;
 
 export async function loadPg(): Promise<Pg> {
-  return loaded("pg", () => import("pg").then((module) => (module.default ?? module) as Pg));
+  return loadPackage("pg", () => import("pg").then((module) => (module.default ?? module) as Pg));
 }
 
 export function loadReplication(): Promise<Replication> {
-  return loaded("pg-logical-replication", () => import("pg-logical-replication"));
+  return loadPackage("pg-logical-replication", () => import("pg-logical-replication"));
 }
 
 /** @throws {CacheError} UNIMPLEMENTED naming a package that is not installed */
-async function loaded<Module>(name: string, load: () => Promise<Module>): Promise<Module> {
+async function loadPackage<Module>(name: string, load: () => Promise<Module>): Promise<Module> {
   try {
     return await load();
   } catch (cause) {

@@ -44,7 +44,7 @@ export class NginxFiles implements PurgeTarget {
       await this.#visit(this.#root, 0, signal, (path, page) => {
         if (wanted === undefined || page.keys.some((key) => wanted.has(key))) paths.push(path);
       });
-      await each(paths, (path) => rm(path, { force: true }));
+      await forEachBatched(paths, (path) => rm(path, { force: true }));
     } catch (error) {
       if (signal.aborted) throw error;
       throw new PurgeError(error instanceof Error ? error.message : String(error));
@@ -56,13 +56,15 @@ export class NginxFiles implements PurgeTarget {
     path: string,
     depth: number,
     signal: AbortSignal,
-    see: (path: string, page: Page) => void,
+    onPage: (path: string, page: Page) => void,
   ): Promise<void> {
     signal.throwIfAborted();
     const folder = await this.#folder(path);
-    for (const [name, page] of folder.files) see(join(path, name), page);
+    for (const [name, page] of folder.files) onPage(join(path, name), page);
     if (depth >= depthMax) return;
-    await each(folder.folders, (name) => this.#visit(join(path, name), depth + 1, signal, see));
+    await forEachBatched(folder.folders, (name) =>
+      this.#visit(join(path, name), depth + 1, signal, onPage),
+    );
   }
 
   async #folder(path: string): Promise<Folder> {
@@ -74,7 +76,7 @@ export class NginxFiles implements PurgeTarget {
     const files = new Map<string, Page>();
     // Files that nginx is still writing have longer names.
     const pages = entries.filter((one) => one.isFile() && /^[0-9a-f]{32}$/.test(one.name));
-    await each(pages, async ({ name }) => {
+    await forEachBatched(pages, async ({ name }) => {
       const page = await pageOf(join(path, name), cached?.files.get(name));
       if (page !== undefined) files.set(name, page);
     });
@@ -109,7 +111,10 @@ async function pageOf(path: string, cached: Page | undefined): Promise<Page | un
   }
 }
 
-async function each<One>(all: readonly One[], work: (one: One) => Promise<unknown>): Promise<void> {
+async function forEachBatched<Item>(
+  all: readonly Item[],
+  work: (one: Item) => Promise<unknown>,
+): Promise<void> {
   for (let from = 0; from < all.length; from += fileConcurrency) {
     await Promise.all(all.slice(from, from + fileConcurrency).map(work));
   }

@@ -7,7 +7,7 @@ import { type Instant, instant } from "../base/time.js";
 import { PurgeError, type PurgeTarget, type RequestRate } from "./purge-target.js";
 
 /** The key that stands for all pages. No tag is empty. */
-export const everything = "";
+export const purgeAllKey = "";
 
 /** Every shard reports an invalidation separately, so keys are collected for this long. */
 const batchMs = 20;
@@ -53,10 +53,10 @@ export class PurgeQueue {
   /** Why the last request failed; undefined means that it succeeded. */
   error: string | undefined;
 
-  /** @param againMs the delay before each purge is repeated; 0 means never */
-  constructor(target: PurgeTarget, againMs: number, reports: QueueReports) {
+  /** @param repeatDelayMs the delay before each purge is repeated; 0 means never */
+  constructor(target: PurgeTarget, repeatDelayMs: number, reports: QueueReports) {
     this.#target = target;
-    this.#repeatDelayMs = againMs;
+    this.#repeatDelayMs = repeatDelayMs;
     this.#reports = reports;
     this.#requests = target.rate && bucketOf(target.rate);
     this.#fullPurges = target.fullPurgeRate && bucketOf(target.fullPurgeRate);
@@ -73,7 +73,7 @@ export class PurgeQueue {
     const [first] = this.#queued.values();
     if (first !== undefined && this.#queued.size > queuedMax) {
       this.#reports.onAll(`more than ${queuedMax} tags are pending for ${this.name}`);
-      this.#queued = new Map([[everything, { ...first, needsRepeat: true }]]);
+      this.#queued = new Map([[purgeAllKey, { ...first, needsRepeat: true }]]);
     }
     this.#advance();
   }
@@ -115,7 +115,7 @@ export class PurgeQueue {
     }
     const [dueAt] = this.#queued.size > 0 ? [this.#notBefore] : this.#repeats.values();
     if (dueAt === undefined) return;
-    const buckets = [this.#requests, this.#queued.has(everything) ? this.#fullPurges : undefined];
+    const buckets = [this.#requests, this.#queued.has(purgeAllKey) ? this.#fullPurges : undefined];
     const waitMs = Math.max(dueAt - at, ...buckets.map((one) => one?.waitMs(at) ?? 0));
     if (waitMs > 0) {
       this.#timer = setTimeout(() => this.#advance(), Math.min(Math.ceil(waitMs), retryAfterMsMax));
@@ -126,7 +126,7 @@ export class PurgeQueue {
   }
 
   async #send(): Promise<void> {
-    const isFull = this.#queued.has(everything);
+    const isFull = this.#queued.has(purgeAllKey);
     for (const [key, entry] of this.#queued) {
       if (!isFull && this.#inFlight.size === this.#target.tagsMax) break;
       this.#inFlight.set(key, entry);
@@ -139,16 +139,16 @@ export class PurgeQueue {
     const timer = setTimeout(() => timeout.abort(new Error("request timed out")), requestMsMax);
     try {
       await this.#target.purge(keys, AbortSignal.any([this.#closed.signal, timeout.signal]));
-      this.#succeeded();
+      this.#onSuccess();
       this.#reports.onPurged(this.name, keys, now() - startedAt);
     } catch (error) {
-      if (!this.#closed.signal.aborted) this.#failed(error);
+      if (!this.#closed.signal.aborted) this.#onFailure(error);
     }
     clearTimeout(timer);
     this.#advance();
   }
 
-  #succeeded(): void {
+  #onSuccess(): void {
     this.error = undefined;
     this.#backoffMs = backoffMsMin;
     const dueAt = now() + this.#repeatDelayMs;
@@ -161,7 +161,7 @@ export class PurgeQueue {
     this.#notify();
   }
 
-  #failed(error: unknown): void {
+  #onFailure(error: unknown): void {
     this.error = error instanceof Error ? error.message : String(error);
     const requestedMs = error instanceof PurgeError ? error.retryAfterMs : 0;
     this.#notBefore = now() + Math.max(this.#backoffMs, Math.min(requestedMs, retryAfterMsMax));

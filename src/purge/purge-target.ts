@@ -85,7 +85,7 @@ const headerLengthMax = 6000;
  * Purges Varnish, whose VCL must accept `PURGE` with the keys in `xkey-purge` (vmod xkey), or `BAN`
  * with a pattern in `x-ban` that is compared with `Surrogate-Key`.
  */
-export function varnish(target: HttpTarget, way: "bans" | "xkey"): PurgeTarget {
+export function varnish(target: HttpTarget, mode: "bans" | "xkey"): PurgeTarget {
   const request = (
     method: string,
     headers: Readonly<Record<string, string>>,
@@ -100,9 +100,9 @@ export function varnish(target: HttpTarget, way: "bans" | "xkey"): PurgeTarget {
         await request("BAN", { "x-ban": "." }, signal);
         return;
       }
-      for (const some of splitForHeader(keys)) {
-        if (way === "xkey") await request("PURGE", { "xkey-purge": some.join(" ") }, signal);
-        else await request("BAN", { "x-ban": patternOf(some) }, signal);
+      for (const group of splitForHeader(keys)) {
+        if (mode === "xkey") await request("PURGE", { "xkey-purge": group.join(" ") }, signal);
+        else await request("BAN", { "x-ban": patternOf(group) }, signal);
       }
     },
   };

@@ -8,7 +8,7 @@ import { surrogateKeyOf } from "../sdk/tag-headers.js";
 import { positionsSchema, StateFile } from "../sdk/worker-state.js";
 import { purgeFeed } from "./purge-feed.js";
 import { type PurgeOptions, type PurgeSettings, purgeSettings } from "./purge-options.js";
-import { everything, PurgeQueue, type QueueReports } from "./purge-queue.js";
+import { PurgeQueue, purgeAllKey, type QueueReports } from "./purge-queue.js";
 
 const saveMs = 1000;
 
@@ -135,7 +135,7 @@ export class PurgeWorker implements AsyncDisposable {
     const last = this.#lastFullPurge;
     if (last.reason !== reason || last.purged !== purged) this.#reports.onAll(reason);
     this.#lastFullPurge = { reason, purged };
-    this.#purge([everything]);
+    this.#purge([purgeAllKey]);
   }
 
   async #save(): Promise<void> {

@@ -54,7 +54,7 @@ export type BootstrapStep =
   | { readonly kind: "refuse"; readonly reason: string };
 
 /** The number of most recently lost disks to remember. */
-const goneMax = 32;
+const lostDisksMax = 32;
 
 /** The state that an initial voter persists across restarts. */
 export type BootstrapPromises = {
@@ -121,7 +121,7 @@ export class ClusterBootstrap {
   /** The request that this node sends to the others. */
   get request(): BootstrapRequest {
     const met = this.others.flatMap((name) => {
-      const status = freshOf(this.#statuses.get(name));
+      const status = undecidedOf(this.#statuses.get(name));
       return status === undefined ? [] : [status.self];
     });
     return { self: this.#self, met };
@@ -142,11 +142,12 @@ export class ClusterBootstrap {
 
   /**
    * Records another node's response, replacing its earlier one.
-   * @param knew the value of `members` when the request was sent, since a response may be late
+   * @param knownMembers the value of `members` when the request was sent, since a response may be
+   * late
    */
-  receive(from: NodeId, status: BootstrapStatus, knew: readonly GroupMember[] = []): void {
+  receive(from: NodeId, status: BootstrapStatus, knownMembers: readonly GroupMember[] = []): void {
     this.#statuses.set(from, status);
-    this.#knownAtRequest.set(from, knew);
+    this.#knownAtRequest.set(from, knownMembers);
   }
 
   /**
@@ -154,7 +155,7 @@ export class ClusterBootstrap {
    * valid.
    */
   onTimeout(from: NodeId): void {
-    if (freshOf(this.#statuses.get(from)) !== undefined) this.#statuses.delete(from);
+    if (undecidedOf(this.#statuses.get(from)) !== undefined) this.#statuses.delete(from);
   }
 
   /** Call this once the agreed voters are durable. */
@@ -178,16 +179,16 @@ export class ClusterBootstrap {
     const statuses = this.others.map((name) => this.#statuses.get(name));
     const existing = this.#existing(statuses);
     if (existing !== undefined) return existing;
-    const begun = this.#begun(statuses);
-    if (begun !== undefined) {
-      return { kind: isSame(begun, this.#agreed ?? []) ? "begin" : "agree", voters: begun };
+    const started = this.#startedVoters(statuses);
+    if (started !== undefined) {
+      return { kind: isSame(started, this.#agreed ?? []) ? "begin" : "agree", voters: started };
     }
-    const lost = this.#newlyGone(statuses);
+    const lost = this.#newlyLost(statuses);
     if (lost.length > 0) {
-      const gone = [...this.#gone, ...lost].slice(-goneMax);
+      const gone = [...this.#gone, ...lost].slice(-lostDisksMax);
       // ⚑ lost-founder-is-given-up
-      const isDead = this.#agreed?.some((one) => has(gone, one)) === true;
-      return { kind: "give-up", agreed: isDead ? undefined : this.#agreed, gone };
+      const hasLostVoter = this.#agreed?.some((one) => has(gone, one)) === true;
+      return { kind: "give-up", agreed: hasLostVoter ? undefined : this.#agreed, gone };
     }
     if (this.#agreed === undefined) {
       const voters = this.#proposal(statuses);
@@ -203,12 +204,14 @@ export class ClusterBootstrap {
 
   /** Describes what bootstrap is waiting for, for operators. */
   waitsFor(): string {
-    const missing = this.others.flatMap((name) => this.#blocker(name) ?? []);
+    const missing = this.others.flatMap((name) => this.#waitReason(name) ?? []);
     return missing.length === 0 ? "the others to agree" : missing.join("; ");
   }
 
   /** The voter list with which another node has started, and which should include this node. */
-  #begun(statuses: readonly (BootstrapStatus | undefined)[]): readonly GroupMember[] | undefined {
+  #startedVoters(
+    statuses: readonly (BootstrapStatus | undefined)[],
+  ): readonly GroupMember[] | undefined {
     for (const status of statuses) {
       if (status?.kind !== "begun" || !has(status.voters, this.#self)) continue;
       // A bootstrap started by a node that has since lost its disk may already have been abandoned.
@@ -223,21 +226,21 @@ export class ClusterBootstrap {
    * store ids. A node that learns of them promises never to bootstrap with them; all must have done
    * so before another list is chosen.
    */
-  #newlyGone(statuses: readonly (BootstrapStatus | undefined)[]): readonly GroupMember[] {
+  #newlyLost(statuses: readonly (BootstrapStatus | undefined)[]): readonly GroupMember[] {
     const isLost = (member: GroupMember): boolean => {
-      const status = freshOf(this.#statuses.get(member.id));
+      const status = undecidedOf(this.#statuses.get(member.id));
       if (status === undefined || status.self.storeId === member.storeId) return false;
       // ⚑ late-answer-shows-no-loss
       return has(this.#knownAtRequest.get(member.id) ?? [], member);
     };
     const lost = this.members.filter(isLost);
-    const reportedGone = statuses.flatMap((status) => freshOf(status)?.gone ?? []);
-    const gathered: GroupMember[] = [];
+    const reportedGone = statuses.flatMap((status) => undecidedOf(status)?.gone ?? []);
+    const newlyLost: GroupMember[] = [];
     for (const one of [...lost, ...reportedGone]) {
-      if (!has(this.#gone, one) && !has(gathered, one) && !has([this.#self], one))
-        gathered.push(one);
+      if (!has(this.#gone, one) && !has(newlyLost, one) && !has([this.#self], one))
+        newlyLost.push(one);
     }
-    return gathered;
+    return newlyLost;
   }
 
   /** Handles an existing group, which this node either agreed to or is not a member of. */
@@ -266,9 +269,9 @@ export class ClusterBootstrap {
     return this.#addresses.includes(address);
   }
 
-  #rejoin(present: readonly GroupMember[]): BootstrapStep {
+  #rejoin(current: readonly GroupMember[]): BootstrapStep {
     // This node abandoned a list that others had started with, and has not joined them yet.
-    const voters = this.#agreed ?? (this.#gone.length > 0 ? present : undefined);
+    const voters = this.#agreed ?? (this.#gone.length > 0 ? current : undefined);
     // ⚑ forgotten-agreement
     if (voters !== undefined) return { kind: "begin", voters };
     const reason = "its data directory lacks acknowledged entries and may be an older copy";
@@ -283,13 +286,13 @@ export class ClusterBootstrap {
   ): readonly GroupMember[] | undefined {
     const agreed = statuses.find((status) => status?.kind === "agreed");
     if (agreed !== undefined) {
-      const isDead = agreed.voters.some((one) => has(this.#gone, one));
+      const hasLostVoter = agreed.voters.some((one) => has(this.#gone, one));
       // ⚑ agrees-for-its-own-store
-      return has(agreed.voters, this.#self) && !isDead ? agreed.voters : undefined;
+      return has(agreed.voters, this.#self) && !hasLostVoter ? agreed.voters : undefined;
     }
     if (this.#names[0] !== this.#self.id) return undefined;
     const voters = [this.#self];
-    for (const status of statuses.map(freshOf)) {
+    for (const status of statuses.map(undecidedOf)) {
       // ⚑ founds-when-all-are-there
       if (status === undefined || !this.#isConfiguredWith(status.names)) return undefined;
       // ⚑ given-up-by-all
@@ -315,7 +318,7 @@ export class ClusterBootstrap {
     return names.join() === this.#names.join();
   }
 
-  #blocker(name: NodeId): string | undefined {
+  #waitReason(name: NodeId): string | undefined {
     const status = this.#statuses.get(name);
     if (status === undefined) return name;
     if (status.kind === "cluster" && !has(status.voters, this.#self)) {
@@ -327,7 +330,7 @@ export class ClusterBootstrap {
         ? `${name}, which belongs to a cluster: empty its data directory, too, or use --join`
         : `${name}, which belongs to a cluster${elsewhere}: to add this node there, use --join`;
     }
-    const fresh = freshOf(status);
+    const fresh = undecidedOf(status);
     if (fresh !== undefined && !this.#isConfiguredWith(fresh.names)) {
       return `${name}, which is configured with other voters (${fresh.names.join(", ")})`;
     }
@@ -338,15 +341,15 @@ export class ClusterBootstrap {
       return `${name}, which bootstrapped without this data directory: empty that of ${name}, too`;
     }
     const freshMembers = this.others.flatMap(
-      (other) => freshOf(this.#statuses.get(other))?.self ?? [],
+      (other) => undecidedOf(this.#statuses.get(other))?.self ?? [],
     );
-    const isAlone = fresh !== undefined && !this.#hasReached(name, freshMembers);
-    return isAlone ? `${name}, which cannot reach all other voters yet` : undefined;
+    const isIsolated = fresh !== undefined && !this.#hasReached(name, freshMembers);
+    return isIsolated ? `${name}, which cannot reach all other voters yet` : undefined;
   }
 }
 
 /** Returns the status only if the voter has not agreed to a membership yet. */
-function freshOf(status: BootstrapStatus | undefined) {
+function undecidedOf(status: BootstrapStatus | undefined) {
   if (status?.kind === "anew") return status;
   return status?.kind === "new" ? { ...status, gone: [] as readonly GroupMember[] } : undefined;
 }

@@ -78,10 +78,10 @@ function fromFollower(state: RaftState, message: Reply | MessageOf<"voteReply">)
   }
   if (message.term < state.term) return;
   if (message.kind === "voteReply") onVoteReply(state, message);
-  else respond(state, message);
+  else handleReply(state, message);
 }
 
-function respond(state: RaftState, message: Reply): void {
+function handleReply(state: RaftState, message: Reply): void {
   const { leadership } = state;
   if (leadership === undefined) return;
   const from = { id: message.from, storeId: message.fromStoreId };

@@ -24,7 +24,7 @@ export function onAppend(state: RaftState, message: MessageOf<"append">): void {
     state.send(message.from, { kind: "appendRejected", prevIndex, hintIndex, hintTerm });
     return;
   }
-  takeEntries(state, entries);
+  appendEntries(state, entries);
   const lastNew = logIndex(Math.max(settled, prevIndex + entries.length));
   state.learnCommit(logIndex(Math.min(message.commitIndex, lastNew)));
   accept(state, message, lastNew);
@@ -99,7 +99,7 @@ export function isWellFormed({ prevIndex, prevTerm, entries, term }: MessageOf<"
   for (const entry of entries) {
     index++;
     if (entry.index !== index || entry.term < lastTerm || entry.term > term) return false;
-    if (entry.kind === "membership" && !holdsMembership(entry)) return false;
+    if (entry.kind === "membership" && !isValidMembership(entry)) return false;
     lastTerm = entry.term;
   }
   return prevTerm <= term;
@@ -115,7 +115,7 @@ function accept(state: RaftState, { from }: { from: RaftState["self"]["id"] }, t
   state.sendAfterPersist(from, { kind: "appendAccepted", matchIndex: to });
 }
 
-function takeEntries(state: RaftState, entries: readonly LogEntry[]): void {
+function appendEntries(state: RaftState, entries: readonly LogEntry[]): void {
   const different = state.log.firstDifferent(entries);
   if (different === undefined) return;
   if (different.index <= state.log.lastIndex) {
@@ -141,7 +141,7 @@ function install(state: RaftState, snapshot: Snapshot): void {
   state.learnCommit(lastIndex);
 }
 
-function holdsMembership(entry: LogEntry): boolean {
+function isValidMembership(entry: LogEntry): boolean {
   try {
     decodeMembership(entry.data);
     return true;

@@ -15,10 +15,10 @@ function checkNode(state: RaftState): void {
     assert(snapshotIndex <= appliedIndex, () => `I5: snapshot ${snapshotIndex} ≤ applied`);
     assert(log.durableIndex <= log.lastIndex, "I5: durable ≤ last");
   }
-  const leads = state.role === "leader";
-  assert(leads === (state.leadership !== undefined), "a leader, and only it, holds leadership");
-  const runs = state.role === "candidate" || state.role === "preCandidate";
-  assert(runs === (state.candidacy !== undefined), "a candidate, and only it, counts votes");
+  const isLeader = state.role === "leader";
+  assert(isLeader === (state.leadership !== undefined), "a leader, and only it, holds leadership");
+  const isCandidate = state.role === "candidate" || state.role === "preCandidate";
+  assert(isCandidate === (state.candidacy !== undefined), "a candidate, and only it, counts votes");
 }
 
 /** I5 over one step, O(1): term, vote, commit and applied never regress. */

@@ -12,7 +12,7 @@ import { SnapshotSender } from "./snapshot-transfer.js";
 
 /** Sends every follower what its window allows. */
 export function replicateToFollowers(state: RaftState, leadership: RaftLeadership): void {
-  for (const progress of leadership.progress.values()) feed(state, progress);
+  for (const progress of leadership.progress.values()) replicateTo(state, progress);
 }
 
 /** Sends all followers a heartbeat, with the token of the running ReadIndex round, if any. */
@@ -31,7 +31,7 @@ export function sendHeartbeats(state: RaftState, leadership: RaftLeadership): vo
   }
 }
 
-function feed(state: RaftState, progress: PeerProgress): void {
+function replicateTo(state: RaftState, progress: PeerProgress): void {
   if (progress.flow === "snapshot") {
     sendChunks(state, progress);
     return;
@@ -64,8 +64,8 @@ function sendAppend(state: RaftState, progress: PeerProgress): boolean {
   const entries = log.slice(progress.next, log.lastIndex, budget);
   const first = entries[0];
   // An entry that exceeds the remaining room waits until the window is empty.
-  const crowded = progress.inflightMessages > 0;
-  if (crowded && first !== undefined && entryBytes(first) > room) return false;
+  const hasInflight = progress.inflightMessages > 0;
+  if (hasInflight && first !== undefined && entryBytes(first) > room) return false;
   const { commitIndex } = state;
   const to = progress.member.id;
   state.send(to, { kind: "append", prevIndex, prevTerm, entries, commitIndex });

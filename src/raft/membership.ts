@@ -38,7 +38,10 @@ export type MembershipChange =
 
 /** Whether {id, storeId} is a voter of either half. Only such nodes vote, acknowledge and count. */
 export function isLegitimateVoter(membership: Membership, member: GroupMember): boolean {
-  return named(membership.voters, member) || named(membership.votersOutgoing ?? [], member);
+  return (
+    includesMember(membership.voters, member) ||
+    includesMember(membership.votersOutgoing ?? [], member)
+  );
 }
 
 /** Whether the id belongs to a voter with a different storeId (R9). */
@@ -58,7 +61,10 @@ export function allMembers(membership: Membership): GroupMember[] {
 }
 
 /** The membership after the change, or undefined if the change is invalid. */
-export function changed(membership: Membership, change: MembershipChange): Membership | undefined {
+export function applyChange(
+  membership: Membership,
+  change: MembershipChange,
+): Membership | undefined {
   const { learners } = membership;
   const isJoint = membership.votersOutgoing !== undefined;
   if (isJoint !== (change.kind === "leaveJoint")) return undefined;
@@ -154,7 +160,7 @@ export class MembershipHistory {
   }
 }
 
-function named(members: readonly GroupMember[], member: GroupMember): boolean {
+function includesMember(members: readonly GroupMember[], member: GroupMember): boolean {
   // ⚑ vote-by-store
   return members.some((other) => other.id === member.id && other.storeId === member.storeId);
 }

@@ -5,7 +5,7 @@ import type { LogIndex, Term } from "../model/ids.js";
 import { logIndex } from "../model/ids.js";
 import { syncProgress } from "./leader.js";
 import { entryBytes, entryOverheadBytes, type LogEntry } from "./log-entry.js";
-import { changed, encodeMembership, type MembershipChange } from "./membership.js";
+import { applyChange, encodeMembership, type MembershipChange } from "./membership.js";
 import type { RaftState } from "./raft-state.js";
 
 /** Why a proposal was refused. Nothing was appended. */
@@ -52,7 +52,7 @@ export function proposeChange(state: RaftState, change: MembershipChange): Propo
   if (leadership.transfer !== undefined) return refused("TRANSFERRING");
   const lastNeeded = Math.max(memberships.currentIndex, leadership.noopIndex);
   if (state.commitIndex < lastNeeded) return refused("CHANGE_IN_FLIGHT");
-  const membership = changed(memberships.current, change);
+  const membership = applyChange(memberships.current, change);
   if (membership === undefined) return refused("INVALID_CHANGE");
   if (!membership.voters.some(({ id }) => id === state.self.id)) return refused("LEADER_LEAVES");
   const firstIndex = logIndex(log.lastIndex + 1);

@@ -96,12 +96,12 @@ export class Raft {
     const state = this.#state;
     state.observe(now);
     const [shortest] = state.config.electionTimeoutMs;
-    const slept = state.now - state.lastTickAt > shortest;
+    const wasPaused = state.now - state.lastTickAt > shortest;
     state.lastTickAt = state.now;
     if (state.leadership !== undefined) {
-      if (slept) discountPause(state, state.leadership);
+      if (wasPaused) discountPause(state, state.leadership);
       tickLeader(state, state.leadership);
-    } else if (slept) {
+    } else if (wasPaused) {
       // This process was paused. The leader's messages from that time may still be unread.
       state.postponeElection();
     } else if (state.now >= state.electionDeadline) {
@@ -181,7 +181,7 @@ export class Raft {
     if (this.#outstanding !== undefined) return undefined;
     const state = this.#state;
     if (state.leadership !== undefined) flushLeader(state, state.leadership);
-    if (this.#isQuiet()) return undefined;
+    if (this.#isIdle()) return undefined;
     const { hardState, truncateFrom, snapshot, entries } = this.#takeBatch();
     const ready: Ready = {
       hardState,
@@ -310,7 +310,7 @@ export class Raft {
     return this.#state.log.entryAt(index);
   }
 
-  #isQuiet(): boolean {
+  #isIdle(): boolean {
     const state = this.#state;
     return (
       state.messages.length === 0 &&
@@ -355,7 +355,7 @@ export class Raft {
 
   #isRoleNew(): boolean {
     const { reportedRole: role, term, leader } = this.#state;
-    const shown = this.#reportedRole;
-    return shown?.role !== role || shown.term !== term || shown.leader !== leader;
+    const reported = this.#reportedRole;
+    return reported?.role !== role || reported.term !== term || reported.leader !== leader;
   }
 }

@@ -13,11 +13,11 @@ export class SnapshotSender {
   #sent = 0;
   /** Whether the last byte was sent since the last rewind. Needed for an empty state. */
   #sentEnd = false;
-  #movedAt: Instant;
+  #progressAt: Instant;
 
   constructor(snapshot: Snapshot, now: Instant) {
     this.snapshot = snapshot;
-    this.#movedAt = now;
+    this.#progressAt = now;
   }
 
   /** Bytes sent but not acknowledged. */
@@ -42,13 +42,13 @@ export class SnapshotSender {
     const back = nextOffset < this.#acknowledged;
     this.#acknowledged = nextOffset;
     if (back || nextOffset > this.#sent) this.#rewind();
-    this.#movedAt = now;
+    this.#progressAt = now;
   }
 
   /** Resends from the last acknowledged byte after `timeout` without progress. */
   retry(now: Instant, timeout: Duration): void {
-    if (now - this.#movedAt < timeout) return;
-    this.#movedAt = now;
+    if (now - this.#progressAt < timeout) return;
+    this.#progressAt = now;
     this.#rewind();
   }
 

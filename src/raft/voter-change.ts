@@ -35,28 +35,28 @@ export function planVoters(
   activeSince: Instant,
 ): VoterPlan {
   const { membership, peers, lastIndex } = status;
-  const present = membership.voters.map(({ id }) => id);
-  const unknownMember = request.remove.find((id) => !present.includes(id));
+  const current = membership.voters.map(({ id }) => id);
+  const unknownMember = request.remove.find((id) => !current.includes(id));
   if (unknownMember !== undefined)
-    return no(`${unknownMember} is not a voter; voters are ${present.join(", ")}`);
+    return rejected(`${unknownMember} is not a voter; voters are ${current.join(", ")}`);
   const isResponsive = (id: NodeId): boolean => {
     const peer = peers.find((one) => one.id === id);
     return id === self || (peer?.storeMatches === true && peer.lastContactAt >= activeSince);
   };
   for (const id of request.add) {
-    if (present.includes(id)) return no(`${id} is already a voter`);
+    if (current.includes(id)) return rejected(`${id} is already a voter`);
     const peer = peers.find((one) => one.id === id);
-    if (peer === undefined) return no(`${id} is not a learner; start it and let it register`);
-    if (!isResponsive(id)) return no(`${id} is not responding`);
+    if (peer === undefined) return rejected(`${id} is not a learner; start it and let it register`);
+    if (!isResponsive(id)) return rejected(`${id} is not responding`);
     const lag = lastIndex - peer.matchIndex;
-    if (lag > lagMax) return no(`${id} is ${lag} entries behind; wait until it catches up`);
+    if (lag > lagMax) return rejected(`${id} is ${lag} entries behind; wait until it catches up`);
   }
-  const voters = [...present.filter((id) => !request.remove.includes(id)), ...request.add];
-  if (voters.length === 0) return no("cannot remove the last voter");
+  const voters = [...current.filter((id) => !request.remove.includes(id)), ...request.add];
+  if (voters.length === 0) return rejected("cannot remove the last voter");
   const alive = voters.filter(isResponsive);
   if (alive.length < majority(voters.length) && !request.force) {
     const who = alive.join(", ") || "nobody";
-    return no(
+    return rejected(
       "the change would lose the quorum: " +
         `a quorum needs ${majority(voters.length)} of ${voters.join(", ")}; responding: ${who}`,
     );
@@ -64,6 +64,6 @@ export function planVoters(
   return { ok: true, voters };
 }
 
-function no(reason: string): VoterPlan {
+function rejected(reason: string): VoterPlan {
   return { ok: false, reason };
 }

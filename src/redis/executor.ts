@@ -142,7 +142,7 @@ class Step implements ScriptHost {
     const { items } = this;
     this.#view.expect?.([...watched.map(({ key }) => key), ...namedKeys(work)]);
     const isAborted =
-      watched.length > 0 && watched.some(({ key, mark }) => markOf(items.item(key)) !== mark);
+      watched.length > 0 && watched.some(({ key, mark }) => versionTagOf(items.item(key)) !== mark);
     let replies: Reply[] = [];
     let elsewhere: Uint8Array | undefined;
     try {
@@ -168,8 +168,8 @@ class Step implements ScriptHost {
   run(args: Args): Reply {
     const command = itemCommand(args[0]);
     if (command === undefined) return errorReply(unknownInScript);
-    const wrong = malformed(command, args);
-    if (wrong !== undefined) return errorReply(wrong);
+    const problem = malformed(command, args);
+    if (problem !== undefined) return errorReply(problem);
     const { items } = this;
     if (items.takesHints) this.#expect(keysOf(command, args));
     if (command.writes === true && this.#script !== "written") {
@@ -251,10 +251,10 @@ function repliesOf(step: Step, work: StepCall["work"]): Reply[] {
     case "commands":
       return work.commands.map((one) => step.run(one));
     case "marks":
-      return work.keys.map((key) => markOf(items.item(key)));
+      return work.keys.map((key) => versionTagOf(items.item(key)));
     case "move-source":
       return work.keys.flatMap((key) => [
-        markOf(items.item(key)),
+        versionTagOf(items.item(key)),
         items.item(key)?.tags.length ?? 0,
         ...["PTTL", "DUMP"].map((name) => step.run([bytesOf(name), key])),
       ]);
@@ -271,8 +271,8 @@ function repliesOf(step: Step, work: StepCall["work"]): Reply[] {
       const reply = step.run(work.command);
       const { total, count } = items.window ?? { total: 0, count: 0 };
       // Only a multi-part read checks whether the key has changed.
-      const isWhole = from <= 0 && count === total;
-      const mark = isWhole ? "" : markOf(items.item(work.command[1] ?? emptyBytes));
+      const isComplete = from <= 0 && count === total;
+      const mark = isComplete ? "" : versionTagOf(items.item(work.command[1] ?? emptyBytes));
       return [reply, `${total}`, `${count}`, mark];
     }
     case "script":
@@ -315,6 +315,6 @@ function namedKeys(work: StepCall["work"]): readonly Uint8Array[] {
   });
 }
 
-function markOf(item: StepItem | undefined): string {
+function versionTagOf(item: StepItem | undefined): string {
   return item === undefined ? "" : `${item.version}.${item.expiresAt}`;
 }

@@ -18,18 +18,18 @@ export type KeyEvent = {
 const allClasses = "g$lshzxetd";
 
 /** Whether these letters enable events of a class. */
-export function announces(letters: string, letter: string): boolean {
+export function isEventEnabled(letters: string, letter: string): boolean {
   if (!letters.includes("K") && !letters.includes("E")) return false;
   return letters.includes(letter) || (letters.includes("A") && allClasses.includes(letter));
 }
 
 /** Whether these letters enable events that only command execution can produce. */
-export function announcesCommands(letters: string): boolean {
-  return letters !== "none" && [..."g$lshztn"].some((letter) => announces(letters, letter));
+export function hasCommandEvents(letters: string): boolean {
+  return letters !== "none" && [..."g$lshztn"].some((letter) => isEventEnabled(letters, letter));
 }
 
 /** The setting as CONFIG GET shows it. */
-export function shownLetters(letters: string): string {
+export function formatEventFlags(letters: string): string {
   if (letters === "none") return "";
   const has = (letter: string): boolean => letters.includes(letter);
   const classes = has("A") || [...allClasses].every(has) ? ["A"] : [...allClasses].filter(has);
@@ -37,10 +37,10 @@ export function shownLetters(letters: string): string {
 }
 
 /** Parses a CONFIG SET value; undefined if it contains unknown letters. */
-export function settingOfLetters(given: string): string | undefined {
+export function parseEventFlags(given: string): string | undefined {
   if (![...new Set(given)].every((letter) => keyspaceEventLetters.includes(letter)))
     return undefined;
-  return shownLetters(given) || "none";
+  return formatEventFlags(given) || "none";
 }
 
 const classOfGroup: Partial<Record<CommandGroup, string>> = {
@@ -139,21 +139,22 @@ export function eventsOf(
   args: Args,
   changed: readonly ChangedKey[],
 ): KeyEvent[] {
-  const own = command === "sort" ? "l" : (classOfGroup[group] ?? "g");
+  const eventClass = command === "sort" ? "l" : (classOfGroup[group] ?? "g");
   // Redis reports the destination list before the source list.
-  const inOrder = own === "l" ? changed.toReversed() : changed;
-  const events = inOrder.flatMap(({ key, existed, events: further }) => {
+  const inOrder = eventClass === "l" ? changed.toReversed() : changed;
+  const events = inOrder.flatMap(({ key, existed, events: extra }) => {
     const ttl = items.ttlOf(key);
     if (ttl === undefined && !existed) return [];
-    let names = [...further, ...namesOf(command, args, key, Number.isFinite(ttl))];
+    let names = [...extra, ...namesOf(command, args, key, Number.isFinite(ttl))];
     if (ttl === undefined && !command.startsWith("rename")) {
       // Only a command that removes the last element emits its own event before the key is deleted.
-      const takes = "lshz".includes(own) && !names.some((name) => name.endsWith("store"));
-      names = [...(takes ? names : []), "del"];
+      const removesElements =
+        "lshz".includes(eventClass) && !names.some((name) => name.endsWith("store"));
+      names = [...(removesElements ? names : []), "del"];
     }
     return (existed ? names : ["new", ...names])
       .filter((name) => name !== "")
-      .map((name) => ({ letter: classOfEvent.get(name) ?? own, name, key }));
+      .map((name) => ({ letter: classOfEvent.get(name) ?? eventClass, name, key }));
   });
   // RENAME emits the new-key event before any other.
   const isNew = ({ letter }: KeyEvent): number => (letter === "n" ? 1 : 0);

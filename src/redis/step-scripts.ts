@@ -10,7 +10,7 @@ import { itemCommand } from "./commands/item-commands.js";
 import { allKeys, scanKeys } from "./commands/key-scan.js";
 import { type ScriptBudget, ScriptLimitError } from "./lua/budget.js";
 import { runScript } from "./lua/run-script.js";
-import { headOf } from "./lua/shebang.js";
+import { parseShebang } from "./lua/shebang.js";
 import { type Borrowed, isKeyless, isListing, ScriptSlot } from "./script-rules.js";
 import {
   type Args,
@@ -145,18 +145,18 @@ class ScriptCalls {
     if (command === undefined) {
       const other = textOf(args[0] ?? emptyBytes).toLowerCase();
       if (isListing(other)) return this.#list(other, args);
-      const reply = isKeyless(other) ? ownReply(other, args, step, this.#at) : undefined;
+      const reply = isKeyless(other) ? runKeyless(other, args, step, this.#at) : undefined;
       return reply ?? this.#unsupported(step.refusal(other));
     }
-    this.#isRead ??= work.isRead || headOf(work.source).isRead;
+    this.#isRead ??= work.isRead || parseShebang(work.source).isRead;
     if (this.#isRead && command.writes === true) {
       return errorReply("ERR Write commands are not allowed from read-only scripts.");
     }
-    const wrong = malformed(command, args);
-    if (wrong?.startsWith("ERR wrong number of arguments") === true) {
+    const problem = malformed(command, args);
+    if (problem?.startsWith("ERR wrong number of arguments") === true) {
       return errorReply(wrongArityInScript);
     }
-    if (wrong !== undefined) return errorReply(unknownInScript);
+    if (problem !== undefined) return errorReply(unknownInScript);
     const foreign = this.#slot.foreignKey(keysOf(command, args));
     if (foreign === undefined) return step.run(args);
     const borrowed = this.#slot.borrowedFor(command, foreign);
@@ -182,8 +182,8 @@ class ScriptCalls {
       const text = `${name.toUpperCase()} in a script needs all keys in one slot`;
       return this.#unsupported(`ERR ${text}: use a namespace with one_slot=true`);
     }
-    const isWrong = name === "keys" ? args.length !== 2 : args.length < 2;
-    if (isWrong) return errorReply(wrongArityInScript);
+    const hasWrongArity = name === "keys" ? args.length !== 2 : args.length < 2;
+    if (hasWrongArity) return errorReply(wrongArityInScript);
     try {
       return name === "scan" ? scanKeys(items, args) : allKeys(items, args);
     } catch (error) {
@@ -201,7 +201,7 @@ class ScriptCalls {
 }
 
 /** Runs a keyless command, such as TIME or PUBLISH; undefined for any other command. */
-function ownReply(name: string, args: Args, step: ScriptHost, at: number): Reply | undefined {
+function runKeyless(name: string, args: Args, step: ScriptHost, at: number): Reply | undefined {
   const [, first, second] = args;
   if (name === "time" && args.length === 1) {
     const { wall } = step.items;

@@ -86,8 +86,8 @@ export class AgeProofs {
   }
 
   /** Discards the proofs of shards without a local replica. */
-  retain(isHere: (shard: ShardId) => boolean): void {
-    for (const shard of this.#rows.keys()) if (!isHere(shard)) this.#rows.delete(shard);
+  retain(isLocal: (shard: ShardId) => boolean): void {
+    for (const shard of this.#rows.keys()) if (!isLocal(shard)) this.#rows.delete(shard);
   }
 
   #record(source: Source, position: TimedPosition): void {
@@ -115,8 +115,8 @@ function proofOf(position: TimedPosition, source: Source): AgeProof {
 /** The row's proofs, frozen when its source reports a new position. */
 function closed({ position, source, older }: Row): readonly Closed[] {
   if (position.epoch === 0) return older;
-  const present = { ...proofOf(position, source), last: position.last };
-  return [...older.slice(1 - olderMax), present];
+  const current = { ...proofOf(position, source), last: position.last };
+  return [...older.slice(1 - olderMax), current];
 }
 
 /**
@@ -124,7 +124,7 @@ function closed({ position, source, older }: Row): readonly Closed[] {
  * its wall clock advances ⚑.
  * @param slackMs by how much the two clocks may differ without a suspension
  */
-export function ageOf({ requestedAt }: AgeProof, present: RequestTime, slackMs: number): number {
+export function ageOf({ requestedAt }: AgeProof, current: RequestTime, slackMs: number): number {
   // ⚑ age-by-both-clocks
-  return Math.max(present.now - requestedAt.now, present.wall - requestedAt.wall - slackMs);
+  return Math.max(current.now - requestedAt.now, current.wall - requestedAt.wall - slackMs);
 }

@@ -35,7 +35,7 @@ import { estimatedSize, retainable } from "./stream-record.js";
  * The initial and maximum exponential backoff before a replica that ran out of memory requests the
  * data again. Meanwhile its primary evicts, which avoids a wasted transfer.
  */
-const backoffMs = { first: 500, most: 60_000 };
+const backoffMs = { first: 500, max: 60_000 };
 
 /** The items listed per message, and the ranges listed ahead of the scan. */
 const listedMax = 4096;
@@ -112,7 +112,7 @@ export class Backup {
    * since they evict heavily and the replica may be too large for its node anyway.
    */
   get isOutOfMemory(): boolean {
-    return this.#needsFull === "cannot-apply" && this.#backoffMs < backoffMs.most;
+    return this.#needsFull === "cannot-apply" && this.#backoffMs < backoffMs.max;
   }
 
   get hasPendingAck(): boolean {
@@ -172,7 +172,7 @@ export class Backup {
         this.#runRewindStep(this.#rewind.begin(message, now), message, now);
         return;
       case "rewind-answer":
-        this.#runRewindStep(this.#rewind.takeResponse(owned(message), now), message, now);
+        this.#runRewindStep(this.#rewind.receiveResponse(owned(message), now), message, now);
         return;
       case "relay":
         this.#forward(message);
@@ -257,7 +257,7 @@ export class Backup {
   #receiveAppend(message: Append, now: Instant): void {
     if (this.#needsFull !== undefined || this.#assembly?.begun) return;
     if (this.staged) {
-      this.#runRewindStep(this.#rewind.takeRecords(owned(message), now), message, now);
+      this.#runRewindStep(this.#rewind.receiveRecords(owned(message), now), message, now);
       return;
     }
     assertUnderEpoch(message.epoch, this.#shard.epoch);
@@ -303,10 +303,10 @@ export class Backup {
     this.#resumedAt = undefined;
     const head = this.#head();
     this.#send({ kind: "part-ack", ...head, sequence, received: incoming.received });
-    const whole = incoming.whole();
-    if (whole === undefined) return;
+    const assembled = incoming.decode();
+    if (assembled === undefined) return;
     this.#incoming = undefined;
-    const records = [this.#retainable(whole, false)];
+    const records = [this.#retainable(assembled, false)];
     const rest = { previous, records, walked: 0, acked: noSequence, time };
     this.#receiveAppend({ kind: "append", ...head, ...rest }, now);
   }
@@ -374,13 +374,13 @@ export class Backup {
       data.store.seed(message.items);
       return retained.every((hash) => data.store.restoreItem(hash));
     };
-    let isWhole = false;
+    let isComplete = false;
     const isInstalled = this.#attempt(() => {
-      isWhole = install();
+      isComplete = install();
     }, now);
     if (!isInstalled) return;
     // An expected item is missing, so the scan repeats this range.
-    if (!isWhole) {
+    if (!isComplete) {
       this.#onGap(now);
       return;
     }
@@ -397,7 +397,7 @@ export class Backup {
   #receiveTables(message: Tables, now: Instant): void {
     this.#data.clock.receive(message.time, now);
     if (!message.full) {
-      this.#runRewindStep(this.#rewind.takeTables(message, now), message, now);
+      this.#runRewindStep(this.#rewind.receiveTables(message, now), message, now);
       return;
     }
     if (this.#resumedAt === undefined) {
@@ -446,12 +446,12 @@ export class Backup {
 
   /** Lists items from before the catch-up, a few ranges ahead of the scan. */
   #listRetained(): void {
-    const named = this.#listedTo;
-    while (named.length > 1 && (named[1] ?? walkEnd) <= this.#data.cursor) named.shift();
-    for (let from = named.at(-1) ?? walkEnd; named.length <= rangesAhead && from < walkEnd; ) {
+    const listed = this.#listedTo;
+    while (listed.length > 1 && (listed[1] ?? walkEnd) <= this.#data.cursor) listed.shift();
+    for (let from = listed.at(-1) ?? walkEnd; listed.length <= rangesAhead && from < walkEnd; ) {
       const { items, to } = this.#data.store.aside(from, listedMax);
       this.#send({ kind: "kept", ...this.#head(), from, to, items });
-      named.push(to);
+      listed.push(to);
       from = to;
     }
   }
@@ -513,7 +513,7 @@ export class Backup {
     this.#data.clear();
     this.#beginRound();
     this.#resumedAt = after(now, this.#backoffMs);
-    this.#backoffMs = Math.min(2 * this.#backoffMs, backoffMs.most);
+    this.#backoffMs = Math.min(2 * this.#backoffMs, backoffMs.max);
   }
 
   /** Runs a change of the store. If it fails, the replica stops acking and raises an alarm. */

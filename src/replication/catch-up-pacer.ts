@@ -8,15 +8,15 @@ export type CatchUpPace = {
   /** The initial allowance, which is small because many shards may start at once. */
   readonly first: number;
   /** The maximum, used while no other work is slowed down. */
-  readonly most: number;
+  readonly max: number;
   /** The minimum under overload, so that a move eventually finishes. */
-  readonly least: number;
+  readonly min: number;
 };
 
 const kib = 1024;
 
 /** 40 MiB a second at first, and up to 160, which saturates the sender's CPU. */
-const defaultPace: CatchUpPace = { first: 1024 * kib, most: 4096 * kib, least: 128 * kib };
+const defaultPace: CatchUpPace = { first: 1024 * kib, max: 4096 * kib, min: 128 * kib };
 
 /** The additive increase per refill, as a fraction of the initial allowance. */
 const step = 1 / 16;
@@ -40,7 +40,7 @@ export class CatchUpPacer {
     this.#pace = pace;
     this.#bytes = pace.first;
     this.#allowance = pace.first;
-    this.#slowStartThreshold = pace.most;
+    this.#slowStartThreshold = pace.max;
   }
 
   /** Whether another chunk may be sent; the last one may overdraw. */
@@ -59,18 +59,18 @@ export class CatchUpPacer {
    * slowly to the initial value, since a move's next shard soon follows.
    */
   refill(overloaded = false): void {
-    const { first, most, least } = this.#pace;
+    const { first, max, min } = this.#pace;
     const change = step * first;
     if (overloaded) {
-      this.#bytes = Math.max(least, this.#bytes / 2);
+      this.#bytes = Math.max(min, this.#bytes / 2);
       this.#slowStartThreshold = this.#bytes;
     } else if (this.#isUsed || this.#bytes < first) {
       const next =
         this.#bytes < this.#slowStartThreshold ? this.#bytes * growth : this.#bytes + change;
-      this.#bytes = Math.min(most, next);
+      this.#bytes = Math.min(max, next);
     } else {
       this.#bytes = Math.max(first, this.#bytes - change);
-      if (this.#bytes === first) this.#slowStartThreshold = most;
+      if (this.#bytes === first) this.#slowStartThreshold = max;
     }
     this.#isUsed = false;
     this.#allowance = Math.min(this.#allowance + this.#bytes, this.#bytes);

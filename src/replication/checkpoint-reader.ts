@@ -10,7 +10,7 @@ import type { ShardStore } from "../model/shard-store.js";
 import { type Head, part, type Records, type RestoredReplica } from "./sealed-replica.js";
 
 /** A partially read replica. */
-type Reading = {
+type PartialReplica = {
   readonly head: Head;
   readonly store: ShardStore;
   tables: Uint8Array[];
@@ -28,8 +28,8 @@ export class CheckpointReader {
   readonly #open: (shard: ShardId) => ShardStore | undefined;
   readonly #done: (store: ShardStore, replica: RestoredReplica) => void;
   readonly #isWanted: (shard: ShardId) => boolean;
-  readonly #usable = new Map<ShardId, Reading>();
-  #current: Reading | undefined;
+  readonly #usable = new Map<ShardId, PartialReplica>();
+  #current: PartialReplica | undefined;
 
   /**
    * @param open an empty store for the shard; undefined means its replica is not wanted
@@ -77,14 +77,14 @@ export class CheckpointReader {
     }
   }
 
-  #begin(head: Head): Reading | undefined {
+  #begin(head: Head): PartialReplica | undefined {
     const store = this.#open(head.shard);
     const log: Records = { kind: "records", floor: noSequence, records: [] };
     const progress = { items: 0, dropped: 0, isUsable: false, isPartial: false };
     return store && { head, store, tables: [], log, ...progress };
   }
 
-  #seed(reading: Reading, items: ItemRun): void {
+  #seed(reading: PartialReplica, items: ItemRun): void {
     // Import the tables first, since they define the items' namespaces.
     if (reading.tables.length > 0) reading.store.importTables(concatBytes(reading.tables));
     reading.tables = [];
@@ -101,14 +101,14 @@ export class CheckpointReader {
     reading.isPartial ||= this.shortage !== undefined;
   }
 
-  #pause(reading: Reading, isPartial: boolean): void {
+  #pause(reading: PartialReplica, isPartial: boolean): void {
     reading.isUsable = true;
     reading.isPartial = isPartial;
     this.#usable.set(reading.head.shard, reading);
     this.#current = undefined;
   }
 
-  #end({ head, store, log, dropped, isPartial }: Reading): void {
+  #end({ head, store, log, dropped, isPartial }: PartialReplica): void {
     this.#current = undefined;
     this.#usable.delete(head.shard);
     this.#done(store, { ...head, log, dropped, isPartial });

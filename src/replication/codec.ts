@@ -59,7 +59,7 @@ const allowanceParts = 1000;
 /** Space reserved for the frame header, which is written last. */
 const headerSpace = new Uint8Array(32);
 /** An encoder's initial buffer size, and the largest buffer that it reuses. */
-const bufferBytes = { first: 1024, most: 512 * 1024 };
+const bufferBytes = { first: 1024, max: 512 * 1024 };
 
 /** Encodes successive frames into a reused buffer. */
 export class FrameEncoder {
@@ -100,10 +100,10 @@ export class FrameEncoder {
     const writer = this.#writer;
     if (this.#messages === 0) this.#begin();
     const isNumbered = number !== 0 || answer !== undefined;
-    if (isNumbered) encodeResponse(writer.varint(number), answer);
+    if (isNumbered) encodeAck(writer.varint(number), answer);
     const hasGrown = !writer.isIn(this.#buffer);
     const frame = writer.finish();
-    if (hasGrown && frame.buffer.byteLength <= bufferBytes.most) {
+    if (hasGrown && frame.buffer.byteLength <= bufferBytes.max) {
       this.#buffer = new Uint8Array(frame.buffer);
     }
     writer.open(frame, 0).u8(isNumbered ? format.numbered : format.plain);
@@ -155,25 +155,25 @@ export function decodeFrame(
     throw new DecodeError(`invalid memory allowance of ${parts} thousandths`);
   const messages = reader.list(() => decodeMessage(reader, plain, onDropped));
   const number = isNumbered ? reader.varint() : 0;
-  const answer = isNumbered ? decodeResponse(reader) : undefined;
+  const answer = isNumbered ? decodeAck(reader) : undefined;
   reader.end();
   return { from, to, allowance: parts / allowanceParts, number, answer, messages };
 }
 
-function encodeResponse(writer: Writer, response: FrameAck | undefined): void {
-  writer.varint(response?.first ?? 0);
-  if (response === undefined) return;
-  writer.varint(response.last - response.first).list(response.exceptions, writePlace);
+function encodeAck(writer: Writer, ack: FrameAck | undefined): void {
+  writer.varint(ack?.first ?? 0);
+  if (ack === undefined) return;
+  writer.varint(ack.last - ack.first).list(ack.exceptions, writeIndex);
 }
 
-function decodeResponse(reader: Reader): FrameAck | undefined {
+function decodeAck(reader: Reader): FrameAck | undefined {
   const first = reader.varint();
   if (first === 0) return undefined;
-  return { first, last: first + reader.varint(), exceptions: reader.list(readPlace) };
+  return { first, last: first + reader.varint(), exceptions: reader.list(readIndex) };
 }
 
-const writePlace = (writer: Writer, place: number): void => void writer.varint(place);
-const readPlace = (reader: Reader): number => reader.varint();
+const writeIndex = (writer: Writer, index: number): void => void writer.varint(index);
+const readIndex = (reader: Reader): number => reader.varint();
 
 function encodeMessage(writer: Writer, message: ReplicationMessage): void {
   if (message.kind === "append") {

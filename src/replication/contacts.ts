@@ -1,7 +1,7 @@
 // Per-peer liveness, shared by all primaries of a process. While shards are idle, one replica's
 // heartbeat covers all replicas on the same node.
 
-import { type Duration, type Instant, isSameBeat } from "../base/time.js";
+import { type Duration, type Instant, isSameInterval } from "../base/time.js";
 import type { Incarnation, NodeId } from "../model/ids.js";
 import type { Member } from "../model/shard-map.js";
 
@@ -60,7 +60,7 @@ export class Contacts {
     // Replicas that are due share the heartbeat being sent now.
     if (requestedAt === now) return now - sentAt < individualMs;
     // If a busy shard shares the node, there may be no heartbeat to coalesce with.
-    return isSameBeat(requestedAt, now, contactMs) && now - sentAt < individualMs + contactMs;
+    return isSameInterval(requestedAt, now, contactMs) && now - sentAt < individualMs + contactMs;
   }
 
   /** Whether any response has been outstanding for longer than `everyMs`. */

@@ -9,11 +9,11 @@ import type { Resume } from "./message.js";
 /** The limit on waiting replicas, which exceeds the number that join a shard at once. */
 const waitingMax = 16;
 
-type Early = { readonly from: Member; readonly resume: Resume; readonly until: Instant };
+type EarlyResume = { readonly from: Member; readonly resume: Resume; readonly until: Instant };
 
 /** The latest report of each process that is not yet a known replica. */
 export class EarlyResumes {
-  #waiting: readonly Early[] = [];
+  #waiting: readonly EarlyResume[] = [];
 
   /** Holds a report until the replica is due to repeat it. Returns false if the table is full. */
   keep(from: Member, resume: Resume, now: Instant, retainedMs: Duration): boolean {
@@ -24,10 +24,10 @@ export class EarlyResumes {
   }
 
   /** Returns the reports of members that are now replicas. The others keep waiting. */
-  take(isReplica: (member: Member) => boolean, now: Instant): readonly Early[] {
+  take(isReplica: (member: Member) => boolean, now: Instant): readonly EarlyResume[] {
     if (this.#waiting.length === 0) return this.#waiting;
-    const present = this.#waiting.filter(({ until }) => now < until);
-    this.#waiting = present.filter(({ from }) => !isReplica(from));
-    return present.filter(({ from }) => isReplica(from));
+    const unexpired = this.#waiting.filter(({ until }) => now < until);
+    this.#waiting = unexpired.filter(({ from }) => !isReplica(from));
+    return unexpired.filter(({ from }) => isReplica(from));
   }
 }

@@ -223,7 +223,7 @@ export class Feeder {
   sendHeartbeats(now: Instant): void {
     const { heartbeatMs } = this.#settings();
     for (const progress of this.#replicas) {
-      this.#replaceRelay(progress, now);
+      this.#bypassStalledRelay(progress, now);
       const { member, sentAt } = progress;
       if (now - sentAt < heartbeatMs) continue;
       if (progress.isStreaming && progress.outgoing !== undefined && !progress.awaitsRelay) {
@@ -271,7 +271,7 @@ export class Feeder {
       const previous = progress.sent;
       const records = this.#takeRecords(progress);
       if (records !== undefined && relay !== undefined)
-        this.#sendBy(relay, progress, previous, now);
+        this.#sendViaRelay(relay, progress, previous, now);
       else if (records !== undefined) this.#sendAppend(progress, now, records, previous);
       else {
         // With nothing in flight the window is open, so the next record must have left the log. The
@@ -335,7 +335,7 @@ export class Feeder {
   }
 
   /** Asks `relay` to forward the records selected for a replica. */
-  #sendBy(
+  #sendViaRelay(
     relay: ReplicaProgress,
     progress: ReplicaProgress,
     previous: Sequence,
@@ -358,7 +358,7 @@ export class Feeder {
   /**
    * If a relay stalls, sends a heartbeat directly, so that the replica detects the gap and resumes.
    */
-  #replaceRelay(progress: ReplicaProgress, now: Instant): void {
+  #bypassStalledRelay(progress: ReplicaProgress, now: Instant): void {
     if (!progress.awaitsRelay || !progress.overdue(this.#data.last, relayMsMax, now)) return;
     progress.directUntil = after(now, directMs);
     // ⚑ lost-relay-is-replaced

@@ -10,14 +10,14 @@ import type { StreamEntry } from "./replication-log.js";
 import { bytesOfRecord } from "./stream-record.js";
 
 /** I8: a record is applied only under the replica's current epoch. */
-export function assertUnderEpoch(messageEpoch: Epoch, present: Epoch): void {
-  assert(messageEpoch === present, () => `I8: a record of epoch ${messageEpoch} under ${present}`);
+export function assertUnderEpoch(messageEpoch: Epoch, current: Epoch): void {
+  assert(messageEpoch === current, () => `I8: a record of epoch ${messageEpoch} under ${current}`);
 }
 
 /** I9: a sequence identifies the same record on all replicas of a lineage. */
-export function assertSameRecord(local: StreamEntry, theirs: StreamRecord): void {
+export function assertSameRecord(local: StreamEntry, received: StreamRecord): void {
   assert(
-    bytesEqual(local.encoded, bytesOfRecord(theirs)),
+    bytesEqual(local.encoded, bytesOfRecord(received)),
     () => `I9: two records have sequence ${local.sequence}`,
   );
 }

@@ -13,15 +13,15 @@ const changesMax = 10_000;
 /** Converts this replica's changes after `common` into invalidations. */
 export function lostChanges(data: ReplicaData, common: Sequence): readonly DataRecord[] {
   const byKey = new Map<string, DataRecord>();
-  const isWhole = data.log.indexAfter(common) !== undefined;
-  for (const entry of isWhole ? data.log.after(common) : []) {
+  const isInLog = data.log.indexAfter(common) !== undefined;
+  for (const entry of isInLog ? data.log.after(common) : []) {
     const isPartial = entry.record.kind === "link-gap";
     for (const record of isPartial ? [entry.record] : recordsIn(entry.record)) {
       const lost = invalidationOf(record);
       if (lost !== undefined) byKey.set(identityOf(lost), lost);
     }
   }
-  if (isWhole && byKey.size <= changesMax) return [...byKey.values()];
+  if (isInLog && byKey.size <= changesMax) return [...byKey.values()];
   // The log no longer lists all changes, or there are far too many.
   return data.store.namespaces().map(({ id }) => ({ kind: "invalidate-namespace", namespace: id }));
 }

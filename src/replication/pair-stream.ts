@@ -37,25 +37,25 @@ export class Ledger {
     this.#hasEntry = false;
     const entries = this.#entries;
     // Drop whole frames, since exceptions are indexed from a frame's first append.
-    while (entries.length > entriesMax * entryLength) this.#forgetBefore(entries.at(0) + 1);
+    while (entries.length > entriesMax * entryLength) this.#discardBefore(entries.at(0) + 1);
     return this.#frame++;
   }
 
   /** Expands a frame acknowledgement into per-shard acks, oldest first. */
-  expandAck({ first, last, exceptions }: FrameAck, take: (ack: Ack) => void): void {
+  expandAck({ first, last, exceptions }: FrameAck, onAck: (ack: Ack) => void): void {
     if (last >= this.#frame) return;
     // ⚑ unanswered-frames-count-for-nothing
-    this.#forgetBefore(first);
+    this.#discardBefore(first);
     const entries = this.#entries;
-    let place = 0;
+    let index = 0;
     let excepted = 0;
     // ⚑ answer-ends-at-its-frame
     while (entries.length > 0 && entries.at(0) <= last) {
-      const isExcepted = entries.at(0) === last && exceptions[excepted] === place++;
+      const isExcepted = entries.at(0) === last && exceptions[excepted] === index++;
       const ack = this.#takeAck();
       // ⚑ exceptions-are-not-acked
       if (isExcepted) excepted++;
-      else take(ack);
+      else onAck(ack);
     }
   }
 
@@ -69,7 +69,7 @@ export class Ledger {
     return { kind: "ack", shard, epoch, round, sequence, staged: sequence, cursor: walkEnd };
   }
 
-  #forgetBefore(frame: number): void {
+  #discardBefore(frame: number): void {
     const entries = this.#entries;
     while (entries.length > 0 && entries.at(0) < frame) entries.drop(entryLength);
   }
@@ -105,8 +105,8 @@ export class PendingAck {
   /** Returns and clears the pending acknowledgement, if any. */
   take(): FrameAck | undefined {
     if (!this.isPending) return undefined;
-    const response = { first: this.#first, last: this.#last, exceptions: this.#exceptions };
+    const ack = { first: this.#first, last: this.#last, exceptions: this.#exceptions };
     this.#first = 0;
-    return response;
+    return ack;
   }
 }

@@ -254,11 +254,11 @@ export class Primary {
     this.#contacts.recordContact(from);
     progress.confirmed = true;
     progress.recordAck(ack, now);
-    const arrived =
+    const hasCaughtUp =
       progress.state === "rewinding"
         ? ack.sequence >= this.#start
         : progress.state === "walking" && progress.complete;
-    if (arrived) progress.state = "streaming";
+    if (hasCaughtUp) progress.state = "streaming";
     this.#considerCandidate(progress);
     this.#updateAcked();
     if (this.#inSync.isCandidate(from)) this.#maintainInSync(now);
@@ -371,14 +371,14 @@ export class Primary {
     }
     // During a handover this replica may need new invalidations: log them until the release.
     const invalidate = (records: readonly DataRecord[]) => this.#logAll(records, now);
-    const answered = serveFetch(fetch, {
+    const isServed = serveFetch(fetch, {
       ...context,
       member: from,
       abandoned: progress.abandoned,
       invalidate: this.#released === undefined ? invalidate : undefined,
     });
-    progress.recordContact(now, answered);
-    if (!answered) this.#outbox.drop(from, fetch, "released");
+    progress.recordContact(now, isServed);
+    if (!isServed) this.#outbox.drop(from, fetch, "released");
   }
 
   /** Call this when the journal has advanced, so that more can be acknowledged. */
@@ -389,8 +389,8 @@ export class Primary {
   /** Sends as much as flow control allows. */
   flush(now: Instant): void {
     // Fast path sets and journaled writes defer recomputing `acked` to the end of the turn.
-    const isOwnTurn = this.#inSync.hasNoBackups || this.#data.store.durable.length > 0;
-    if (this.#acked < this.#data.last && isOwnTurn) this.#updateAcked();
+    const isDeferred = this.#inSync.hasNoBackups || this.#data.store.durable.length > 0;
+    if (this.#acked < this.#data.last && isDeferred) this.#updateAcked();
     this.#feeder.flush(now);
   }
 

@@ -70,7 +70,7 @@ export class IncomingRecord {
   /**
    * Returns undefined while parts are missing. @throws {DecodeError} when the record is malformed
    */
-  whole(): StreamRecord | undefined {
+  decode(): StreamRecord | undefined {
     const encoded = this.#encoded;
     return this.received < encoded.length ? undefined : decodeStreamRecord(new Reader(encoded));
   }

@@ -80,7 +80,7 @@ export class ReplicaData {
   /** Applies the record that follows the last one. */
   apply(entry: StreamRecord): void {
     const { sequence, time, record } = entry;
-    if (sequence <= this.last) this.#refuse(sequence);
+    if (sequence <= this.last) this.#failOutOfOrder(sequence);
     const { kind } = record;
     const unnamed = kind !== "set" && this.#removesUnnamed(record);
     this.store.apply(sequence, record, time);
@@ -111,7 +111,7 @@ export class ReplicaData {
   clear(): void {
     this.journal.abandon();
     this.store.clear();
-    this.#forget();
+    this.#resetPosition();
   }
 
   /**
@@ -174,11 +174,11 @@ export class ReplicaData {
     this.journal.abandon();
     const isRetained = this.complete && this.last > noSequence && this.store.setAside();
     if (!isRetained) this.store.clear();
-    this.#forget();
+    this.#resetPosition();
     return isRetained;
   }
 
-  #forget(): void {
+  #resetPosition(): void {
     this.led.clear();
     this.isPartial = false;
     this.startAt([], noSequence, 0);
@@ -215,7 +215,7 @@ export class ReplicaData {
     return this.sweepable > noSequence ? this.store.sweep(this.sweepable, max) : 0;
   }
 
-  #refuse(sequence: Sequence): void {
+  #failOutOfOrder(sequence: Sequence): void {
     assert(false, () => `I9: record ${sequence} applied after ${this.last}`);
   }
 

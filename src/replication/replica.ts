@@ -79,8 +79,8 @@ export type ReplicaOptions = {
 
 const unlimited: CatchUpPace = {
   first: Number.MAX_SAFE_INTEGER,
-  most: Number.MAX_SAFE_INTEGER,
-  least: Number.MAX_SAFE_INTEGER,
+  max: Number.MAX_SAFE_INTEGER,
+  min: Number.MAX_SAFE_INTEGER,
 };
 
 export class Replica {
@@ -126,12 +126,12 @@ export class Replica {
    * there is nothing usable to checkpoint.
    */
   seal(now: Instant): SealedParts | undefined {
-    const isWhole = this.#role !== "none" && this.#data.complete && !this.position().staged;
+    const isComplete = this.#role !== "none" && this.#data.complete && !this.position().staged;
     this.#role = "none";
     this.#primary = undefined;
     this.#backup = undefined;
     this.#outbox.abandon();
-    return isWhole ? partsOf(this.#shardId, this.#data, now) : undefined;
+    return isComplete ? partsOf(this.#shardId, this.#data, now) : undefined;
   }
 
   /** Call this with the shard's record after every change, in log order. */
@@ -143,7 +143,7 @@ export class Replica {
     this.#shard = shard;
     this.#role = roleOf(shard, this.#self);
     if (shard.epoch !== this.#fence.epoch) this.#beginEpoch(shard, now);
-    else this.#resume(shard, now);
+    else this.#reconfigure(shard, now);
     for (const { from, message } of this.#fence.release()) this.receive(from, message, now);
   }
 
@@ -451,7 +451,7 @@ export class Replica {
   }
 
   /** Applies a newer shard record of the current epoch. */
-  #resume(shard: Shard, now: Instant): void {
+  #reconfigure(shard: Shard, now: Instant): void {
     if (this.#role === "primary") {
       assert(this.#primary !== undefined, () => `I6: epoch ${shard.epoch} has a second primary`);
       this.#primary.configure(shard, now);

@@ -197,7 +197,7 @@ export class ReplicationLog {
    */
   settle(sequence: Sequence): void {
     this.#settled = sequence;
-    this.#makeRoom();
+    this.#trim();
   }
 
   /** Frees all memory; the log cannot be used afterwards. */
@@ -209,18 +209,18 @@ export class ReplicationLog {
   /** Adds the record that follows the last. */
   push(entry: StreamRecord, { previous, unnamed }: RecordLink): void {
     const { sequence } = entry;
-    if (previous !== this.last || sequence <= previous) this.#refuse(sequence, previous);
+    if (previous !== this.last || sequence <= previous) this.#failOutOfOrder(sequence, previous);
     const held = this.#held;
     if (this.length === this.#capacity) this.#resize(2 * this.length);
     const length = entry instanceof PlainItem ? this.#writePlain(entry) : this.#write(entry);
     const entries = this.#entries;
-    const place = this.#entryOf(this.#end++);
-    entries[place + sequenceIn] = sequence;
-    entries[place + offsetIn] = this.#origin + this.#used;
-    entries[place + lengthIn] = length * 2 + (unnamed ? 1 : 0);
+    const base = this.#entryOf(this.#end++);
+    entries[base + sequenceIn] = sequence;
+    entries[base + offsetIn] = this.#origin + this.#used;
+    entries[base + lengthIn] = length * 2 + (unnamed ? 1 : 0);
     this.#used += length;
     if (this.length > this.#recordsMax) this.#dropBefore(this.#end - this.#recordsMax);
-    if (this.#held > held) this.#makeRoom();
+    if (this.#held > held) this.#trim();
   }
 
   /** The record at an absolute index; undefined if it was dropped or does not exist yet. */
@@ -334,7 +334,7 @@ export class ReplicationLog {
     return buffer;
   }
 
-  #refuse(sequence: Sequence, previous: Sequence): void {
+  #failOutOfOrder(sequence: Sequence, previous: Sequence): void {
     assert(false, () => `I9: record ${sequence} after ${previous} put behind ${this.last}`);
   }
 
@@ -397,7 +397,7 @@ export class ReplicationLog {
   }
 
   /** Drops the oldest records, a buffer at a time, while the logs exceed their limit. */
-  #makeRoom(): void {
+  #trim(): void {
     while (this.#memory.isShort(this.#held, true)) {
       const oldest = this.#buffers.at(0);
       if (oldest === undefined) return;
@@ -442,8 +442,8 @@ export class ReplicationLog {
   #resize(to: number): void {
     const entries = new Float64Array(to * entryLength);
     for (let index = this.#start; index < this.#end; index++) {
-      const place = (index & (to - 1)) * entryLength;
-      for (let i = 0; i < entryLength; i++) entries[place + i] = this.#numberAt(index, i);
+      const base = (index & (to - 1)) * entryLength;
+      for (let i = 0; i < entryLength; i++) entries[base + i] = this.#numberAt(index, i);
     }
     this.#hold((to - this.#capacity) * entryOverheadBytes);
     this.#entries = entries;

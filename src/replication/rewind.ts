@@ -12,7 +12,7 @@ import type { ResolvedSettings } from "./settings.js";
 import { type LostSuffix, lostSuffix, Staging } from "./staging.js";
 
 /** The number of fetch timeouts after which the replica reports its position again. */
-const unansweredFetchesMax = 3;
+const fetchTimeoutsMax = 3;
 
 /** The state of a rewind after a message; a `FullReason` means that the replica cannot rewind. */
 export type RewindStep = "goes-on" | "complete" | "gap" | "not-asked-for" | FullReason;
@@ -34,7 +34,7 @@ export class Rewind {
   #staging: Staging | undefined;
   /** When the outstanding fetch was sent; undefined means none. */
   #requestedAt: Instant | undefined;
-  #unanswered = 0;
+  #timeouts = 0;
 
   constructor(options: RewindOptions) {
     this.#data = options.data;
@@ -52,7 +52,7 @@ export class Rewind {
   begin({ common }: Diverged, now: Instant): RewindStep {
     const data = this.#data;
     if (!data.complete || common >= data.last) return "not-asked-for";
-    this.#unanswered = 0;
+    this.#timeouts = 0;
     if (this.#staging?.common !== common) {
       const suffix = lostSuffix(data, common);
       if (suffix === undefined) return "log-too-short";
@@ -63,23 +63,23 @@ export class Rewind {
     return this.#resume(this.#staging, now);
   }
 
-  takeResponse(message: RewindResponse, now: Instant): RewindStep {
+  receiveResponse(message: RewindResponse, now: Instant): RewindStep {
     const staging = this.#staging;
     if (staging === undefined || !staging.addResponse(message)) return "not-asked-for";
-    this.#unanswered = 0;
+    this.#timeouts = 0;
     this.#requestedAt = undefined;
     return this.#resume(staging, now);
   }
 
-  takeTables(message: Tables, now: Instant): RewindStep {
+  receiveTables(message: Tables, now: Instant): RewindStep {
     const staging = this.#staging;
     if (staging === undefined || !staging.addTables(message)) return "not-asked-for";
-    this.#unanswered = 0;
+    this.#timeouts = 0;
     this.#requestedAt = now;
     return this.#resume(staging, now);
   }
 
-  takeRecords(message: Append, now: Instant): RewindStep {
+  receiveRecords(message: Append, now: Instant): RewindStep {
     const staging = this.#staging;
     if (staging === undefined) return "not-asked-for";
     return staging.addRecords(message) ? this.#resume(staging, now) : "gap";
@@ -89,7 +89,7 @@ export class Rewind {
   tick(now: Instant): boolean {
     if (this.#requestedAt === undefined || now - this.#requestedAt < this.#settings().retryMs)
       return true;
-    if (++this.#unanswered > unansweredFetchesMax) return false;
+    if (++this.#timeouts > fetchTimeoutsMax) return false;
     this.#requestedAt = undefined;
     if (this.#staging !== undefined) this.#resume(this.#staging, now);
     return true;
@@ -98,7 +98,7 @@ export class Rewind {
   /** Stops requests until the primary knows the replica's position. */
   pause(): void {
     this.#requestedAt = undefined;
-    this.#unanswered = 0;
+    this.#timeouts = 0;
   }
 
   /** Discards the staged data; the store is unaffected. */
@@ -146,7 +146,7 @@ export class Rewind {
   #resume(staging: Staging, now: Instant): RewindStep {
     if (staging.tooLarge) return "staging-too-large";
     if (staging.complete) return "complete";
-    if (staging.answered) this.#requestedAt = undefined;
+    if (staging.isFetched) this.#requestedAt = undefined;
     else if (this.#requestedAt === undefined) {
       this.#requestedAt = now;
       this.#sendFetch(staging.nextFetch(this.#settings().chunkBytes));

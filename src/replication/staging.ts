@@ -146,7 +146,7 @@ export class Staging {
   }
 
   /** Whether all fetches are complete. */
-  get answered(): boolean {
+  get isFetched(): boolean {
     return this.#tables !== undefined;
   }
 
@@ -166,7 +166,7 @@ export class Staging {
 
   /** Returns false if the response is out of order. */
   addResponse(message: RewindResponse): boolean {
-    if (message.offset !== this.#responses.length || this.answered) return false;
+    if (message.offset !== this.#responses.length || this.isFetched) return false;
     if (message.offset + message.answers.length > this.suffix.names.length) return false;
     for (const item of message.answers) {
       const name = this.suffix.names[this.#responses.length]?.name;
@@ -179,7 +179,7 @@ export class Staging {
 
   /** The tables are requested last, so they are read last. */
   addTables(part: Tables): boolean {
-    if (this.#responses.length < this.suffix.names.length || this.answered) return false;
+    if (this.#responses.length < this.suffix.names.length || this.isFetched) return false;
     this.#tables = this.#assembly.add(part);
     this.#bytes += part.bytes.length;
     return true;

@@ -5,7 +5,7 @@
 import type { PlainItem } from "../model/plain-item.js";
 
 const wordOf = (text: string): number =>
-  [...text].reduceRight((arg, letter) => (arg << 8) | letter.charCodeAt(0), 0);
+  [...text].reduceRight((word, letter) => (word << 8) | letter.charCodeAt(0), 0);
 
 const [twoArgs, threeArgs, fiveArgs] = [wordOf("*2\r\n"), wordOf("*3\r\n"), wordOf("*5\r\n")];
 const [twoLetters, threeLetters] = [wordOf("$2\r\n"), wordOf("$3\r\n")];

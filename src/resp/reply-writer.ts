@@ -25,7 +25,7 @@ const noBytes = new Uint8Array(0);
 /** "+OK\r" as a word. */
 const okWord = 0x0d4b4f2b;
 const nulls = { 2: utf8("$-1\r\n"), 3: utf8("_\r\n") } as const;
-const noLists = { 2: utf8("*-1\r\n"), 3: utf8("_\r\n") } as const;
+const nullArrays = { 2: utf8("*-1\r\n"), 3: utf8("_\r\n") } as const;
 
 /** Buffers encoded replies until the caller drains them. */
 export class ReplyWriter {
@@ -137,13 +137,13 @@ export class ReplyWriter {
   }
 
   /** Writes a line with a non-negative number, and reserves room for a line of `bodyBytes`. */
-  #head(sign: number, value: number, bodyBytes = 0): void {
+  #head(type: number, value: number, bodyBytes = 0): void {
     this.#reserve(bodyBytes + bulkEnvelopeBytes);
     const bytes = this.#bytes;
     const start = this.#end;
     let last = start + 1;
     for (let power = 10; power <= value; power *= 10) last++;
-    bytes[start] = sign;
+    bytes[start] = type;
     for (let rest = value, at = last; at > start; at--, rest = (rest / 10) | 0) {
       bytes[at] = 0x30 + (rest % 10);
     }
@@ -162,10 +162,10 @@ export class ReplyWriter {
     else if (typeof value === "string") this.#bulkText(value);
     else if (value instanceof Uint8Array) this.bulk(value);
     else if (isList(value)) this.#list(0x2a, value);
-    else this.#rare(value);
+    else this.#tagged(value);
   }
 
-  #rare(
+  #tagged(
     value: Exclude<Reply, null | number | bigint | string | Uint8Array | readonly Reply[]>,
   ): void {
     const isResp3 = this.version === 3;
@@ -209,7 +209,7 @@ export class ReplyWriter {
         else this.bulk(utf8(value.text));
         return;
       case "no-list":
-        this.#raw(noLists[this.version]);
+        this.#raw(nullArrays[this.version]);
         return;
     }
   }
@@ -221,8 +221,8 @@ export class ReplyWriter {
     this.#raw(utf8("\r\n"));
   }
 
-  #list(sign: number, items: readonly Reply[]): void {
-    this.#head(sign, items.length);
+  #list(type: number, items: readonly Reply[]): void {
+    this.#head(type, items.length);
     for (const item of items) this.reply(item);
   }
 
@@ -235,10 +235,10 @@ export class ReplyWriter {
     }
   }
 
-  #line(sign: number, text: string): void {
+  #line(type: number, text: string): void {
     const bytes = utf8(text);
     this.#reserve(bytes.length + 3);
-    this.#bytes[this.#end] = sign;
+    this.#bytes[this.#end] = type;
     copyBytes(this.#bytes, this.#end + 1, bytes);
     this.#endLine(this.#end + 1 + bytes.length);
   }
@@ -300,10 +300,10 @@ export function encodeReplies(
 let idleWriter: ReplyWriter | undefined;
 
 /** Ends every error that a smaller read would avoid. Nodes of all versions match on this text. */
-export const askForLess = "ask for less at once";
+export const smallerReadHint = "ask for less at once";
 
 export function tooLong(bytesMax: number): CacheError {
-  const text = `the reply would exceed ${bytesMax} bytes: ${askForLess}`;
+  const text = `the reply would exceed ${bytesMax} bytes: ${smallerReadHint}`;
   return new CacheError("ITEM_TOO_LARGE", text);
 }
 

@@ -272,7 +272,7 @@ export class RequestParser {
   }
 
   /** Reads a line with a type byte and a number. Returns undefined if it is incomplete. */
-  #number(sign: number, wrong: string, tooLong: string): number | undefined {
+  #number(type: number, invalid: string, tooLong: string): number | undefined {
     const bytes = this.#buffer;
     let at = this.#at + 1;
     const isNegative = bytes[at] === 0x2d && at < this.#end;
@@ -283,15 +283,15 @@ export class RequestParser {
       const digit = ((bytes[at] ?? 0) - zero) >>> 0;
       if (digit > 9) break;
       value = value * 10 + digit;
-      if (at - first > 15) throw new ProtocolError(wrong);
+      if (at - first > 15) throw new ProtocolError(invalid);
     }
     if (at + 1 >= this.#end) {
-      if (at < this.#end && bytes[at] !== cr) throw new ProtocolError(wrong);
+      if (at < this.#end && bytes[at] !== cr) throw new ProtocolError(invalid);
       if (at - this.#at > lineBytesMax) throw new ProtocolError(tooLong);
       return undefined;
     }
-    if (at === first || bytes[at] !== cr || bytes[at + 1] !== lf || bytes[this.#at] !== sign) {
-      throw new ProtocolError(wrong);
+    if (at === first || bytes[at] !== cr || bytes[at + 1] !== lf || bytes[this.#at] !== type) {
+      throw new ProtocolError(invalid);
     }
     this.#at = at + 2;
     return isNegative ? -value : value;

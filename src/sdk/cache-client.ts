@@ -90,9 +90,9 @@ function nearCacheOf(
   router: Router,
   follows?: (shard: ShardView) => boolean,
 ): NearCache {
-  let requested = 0;
+  let hits = 0;
   // A loop of near cache hits may never yield, but the cached time must still advance.
-  const near = (): number => (++requested % nearHitsPerCheck === 0 ? turn.refreshed() : turn.now());
+  const near = (): number => (++hits % nearHitsPerCheck === 0 ? turn.refreshed() : turn.now());
   return new NearCache({
     settings,
     clientId: name,
@@ -440,14 +440,16 @@ export class CacheClient implements AsyncDisposable {
       return this.namespace(name).invalidateTags(tags, { ...options, timeoutMs: left });
     };
     const linked = this.#parts.failover?.linked ?? [];
-    const inOthers = async (): Promise<Receipt> => {
+    const invalidateUnlinked = async (): Promise<Receipt> => {
       const namespaces = tags.length === 0 ? [] : await unlessDown(guard, signal, query);
       const others = namespaces.map(({ name }) => name).filter((name) => !linked.includes(name));
       return invalidateEach(others, invalidate);
     };
-    if (linked.length === 0) return inOthers();
+    if (linked.length === 0) return invalidateUnlinked();
     // Linked namespaces must not depend on the client's own cluster.
-    return invalidateEach([inOthers, () => invalidateEach(linked, invalidate)], (run) => run());
+    return invalidateEach([invalidateUnlinked, () => invalidateEach(linked, invalidate)], (run) =>
+      run(),
+    );
   }
 
   /**

@@ -108,7 +108,7 @@ export class FakeStore {
     }
     const isWhole = keys.length + tags.length === 0;
     const scopes = new Set(
-      isWhole ? [wholeOf(namespace)] : tags.map((tag) => tagOf(namespace, tag)),
+      isWhole ? [namespaceScope(namespace)] : tags.map((tag) => tagScope(namespace, tag)),
     );
     for (const scope of scopes) this.#stamps.set(scope, at);
     for (const [name, item] of scopes.size === 0 ? [] : this.#items) {
@@ -147,21 +147,21 @@ export class FakeStore {
     if (old?.isNegative && isLoad) return { status: Status.NEGATIVE, fence };
     const whenStale = request.lease === LeaseMode.IF_MISS_OR_STALE;
     const stale = old?.isNegative || !(request.acceptStale || whenStale) ? undefined : old;
-    const wants = request.lease !== LeaseMode.NONE && (stale === undefined || whenStale);
-    const lease = wants ? this.#lease(request) : undefined;
+    const wantsLease = request.lease !== LeaseMode.NONE && (stale === undefined || whenStale);
+    const lease = wantsLease ? this.#lease(request) : undefined;
     if (stale !== undefined && (lease !== undefined || request.acceptStale)) {
       return { status: Status.STALE, ...this.#contentsOf(stale), ...lease };
     }
-    if (wants && lease === undefined) return { status: Status.LOADING, fence };
+    if (wantsLease && lease === undefined) return { status: Status.LOADING, fence };
     return { status: Status.MISS, loadStamp: this.#sequence, fence, ...lease };
   }
 
   /** Grants the key's load lease, unless another caller holds it. */
   #lease(request: cache.v1.GetRequest): { lease: cache.v1.Lease.$Properties } | undefined {
     const { namespace, leaseMs } = request;
-    const present = this.#leases.get(nameOf(request));
-    const isOverdue = (present?.stamp ?? 0) < (this.#stamps.get(wholeOf(namespace)) ?? 0);
-    if (present !== undefined && present.until > this.now && !isOverdue) return undefined;
+    const existing = this.#leases.get(nameOf(request));
+    const isRevoked = (existing?.stamp ?? 0) < (this.#stamps.get(namespaceScope(namespace)) ?? 0);
+    if (existing !== undefined && existing.until > this.now && !isRevoked) return undefined;
     const stamp = ++this.#sequence;
     this.#leases.set(nameOf(request), { stamp, until: this.now + leaseMs });
     return { lease: { token: utf8(`${stamp}`), stamp, expiresMs: leaseMs } };
@@ -193,13 +193,13 @@ export class FakeStore {
 
   #set(request: cache.v1.SetRequest): cache.v1.SetResponse.$Properties {
     checkStoreFields(request);
-    const present = this.#live(request);
+    const existing = this.#live(request);
     const { loadStamp, condition, namespace, tags, value, graceMs } = request;
     const scopes = scopesOf(namespace, tags);
     const checked = request.ignoreDeletes ? scopes : [nameOf(request), ...scopes];
     const isLate = loadStamp > 0 && this.#isInvalidatedSince(checked, loadStamp);
-    if (isLate || !holds(condition, present)) {
-      const version = present?.version ?? 0;
+    if (isLate || !holds(condition, existing)) {
+      const version = existing?.version ?? 0;
       return { status: SetResponse.Status.CONDITION_NOT_MET, version, achieved: 1 };
     }
     const version = this.#put(request, {
@@ -208,7 +208,7 @@ export class FakeStore {
       graceMs: graceMs ?? 0,
       isNegative: false,
       expiresAt: this.#expiry(request),
-      sourceVersion: condition?.sourceVersion ?? present?.sourceVersion ?? 0,
+      sourceVersion: condition?.sourceVersion ?? existing?.sourceVersion ?? 0,
     });
     return { status: SetResponse.Status.STORED, version, achieved: 1 };
   }
@@ -228,10 +228,10 @@ export class FakeStore {
   }
 
   #increment(request: cache.v1.IncrementRequest): cache.v1.IncrementResponse.$Properties {
-    const present = this.#live(request);
+    const existing = this.#live(request);
     const { namespace, initial, delta } = request;
-    const value = sumOf(present === undefined ? initial : integerOf(present.value), delta ?? 1);
-    const retained = present ?? {
+    const value = sumOf(existing === undefined ? initial : integerOf(existing.value), delta ?? 1);
+    const retained = existing ?? {
       expiresAt: this.#expiry(request),
       scopes: scopesOf(namespace, []),
       graceMs: 0,
@@ -336,13 +336,13 @@ function sumOf(before: number, delta: number): number {
   throw new CacheError("NOT_AN_INTEGER", `${before} + ${delta} is not a safe integer`);
 }
 
-function holds(condition: Maybe<cache.v1.Condition>, present: Item | undefined): boolean {
+function holds(condition: Maybe<cache.v1.Condition>, existing: Item | undefined): boolean {
   if (!condition) return true;
-  if (condition.ifAbsent) return present === undefined;
-  if (condition.ifPresent) return present !== undefined;
+  if (condition.ifAbsent) return existing === undefined;
+  if (condition.ifPresent) return existing !== undefined;
   // An absent item matches no version, not even 0.
-  if (typeof condition.ifVersion === "number") return present?.version === condition.ifVersion;
-  return (present?.sourceVersion ?? 0) <= (condition.sourceVersion ?? 0);
+  if (typeof condition.ifVersion === "number") return existing?.version === condition.ifVersion;
+  return (existing?.sourceVersion ?? 0) <= (condition.sourceVersion ?? 0);
 }
 
 function ttlOf({ expiresAt }: Pick<Item, "expiresAt">, now: number): { ttlMs?: number } {
@@ -355,14 +355,14 @@ function nameOf({ namespace, key }: Named): string {
 
 /** The scopes, besides its key, by which a value with these tags can be invalidated. */
 function scopesOf(namespace: string, tags: readonly string[]): readonly string[] {
-  return [wholeOf(namespace), ...tags.map((tag) => tagOf(namespace, tag))];
+  return [namespaceScope(namespace), ...tags.map((tag) => tagScope(namespace, tag))];
 }
 
-function wholeOf(namespace: string): string {
+function namespaceScope(namespace: string): string {
   return `${namespace} all`;
 }
 
-function tagOf(namespace: string, tag: string): string {
+function tagScope(namespace: string, tag: string): string {
   return `${namespace} tag ${tag}`;
 }
 

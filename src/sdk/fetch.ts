@@ -49,14 +49,14 @@ export class FetchCache {
    * receipt's `id` traces only one namespace.
    */
   async invalidateTags(tags: readonly string[], options: InvalidateOptions = {}): Promise<Receipt> {
-    let whole: Receipt = { id: "", shards: [], appliedMs: {}, mapVersion: 0 };
+    let merged: Receipt = { id: "", shards: [], appliedMs: {}, mapVersion: 0 };
     const listed = await this.#calls.call("AdminService/ListNamespaces", [], options);
     for (const one of listed.messages(1)) {
       const receipt = await this.namespace(one.text(1)).invalidateTags(tags, options);
-      const appliedMs = { ...whole.appliedMs, ...receipt.appliedMs };
-      whole = { ...receipt, appliedMs, shards: [...whole.shards, ...receipt.shards] };
+      const appliedMs = { ...merged.appliedMs, ...receipt.appliedMs };
+      merged = { ...receipt, appliedMs, shards: [...merged.shards, ...receipt.shards] };
     }
-    return whole;
+    return merged;
   }
 }
 

@@ -106,10 +106,12 @@ export class Invalidator {
     options: InvalidateOptions,
   ): Promise<Receipt> {
     checkInvalidateOptions(options);
-    return unlessDown(this.#parts, options.signal, () => this.#all(namespace, targets, options));
+    return unlessDown(this.#parts, options.signal, () =>
+      this.#sendAll(namespace, targets, options),
+    );
   }
 
-  async #all(
+  async #sendAll(
     namespace: string,
     targets: InvalidateTargets,
     options: InvalidateOptions,
@@ -118,10 +120,10 @@ export class Invalidator {
     const deadline = now() + (timeoutOf(options) ?? settings.timeoutMs);
     const receipts: Receipt[] = [];
     const errors: unknown[] = [];
-    const send = async (some: InvalidateTargets): Promise<void> => {
+    const send = async (subset: InvalidateTargets): Promise<void> => {
       try {
-        for (const part of splitTargets(some)) {
-          receipts.push(await this.#part({ namespace, ...part }, options, deadline, sleep));
+        for (const part of splitTargets(subset)) {
+          receipts.push(await this.#sendPart({ namespace, ...part }, options, deadline, sleep));
         }
       } catch (error) {
         errors.push(error);
@@ -155,10 +157,10 @@ export class Invalidator {
     const { router, now, reachability, detours } = this.#parts;
     if (tried.size === 0 && reachability.entry !== undefined) return reachability.entry;
     const primary = key && router.primaryAddress(router.shardOf(slotOf(key)));
-    const leads = (address: string): boolean =>
+    const isPrimary = (address: string): boolean =>
       router.map.shards.some((shard) => router.primaryAddress(shard) === address);
-    const way = key === undefined ? detours?.toAny(leads) : detours?.to(primary);
-    if (way !== undefined && !tried.has(way)) return way;
+    const detour = key === undefined ? detours?.toAny(isPrimary) : detours?.to(primary);
+    if (detour !== undefined && !tried.has(detour)) return detour;
     if (tried.size > 0 || (!key && tags.length === 0)) return router.any(tried, now());
     const { address } = router.route(key ? slotOf(key) : tagHomeOf(namespace), [], now());
     // A node of the client's region reports a partition at once, whereas a remote one times out.
@@ -185,7 +187,7 @@ export class Invalidator {
     }
   }
 
-  async #part(
+  async #sendPart(
     request: Request,
     options: InvalidateOptions,
     deadline: number,
@@ -212,7 +214,7 @@ export class Invalidator {
         if (error.retryable) detours?.failed(address);
         if (error.outcome === "indeterminate") uncertain = true;
         const isCutOff = failureOf(error)?.isCutOff === true;
-        if (isCutOff && reachability.refused(address)) throw final(error, uncertain);
+        if (isCutOff && reachability.refused(address)) throw finalError(error, uncertain);
         const input = { attempt, attemptsMax: settings.attemptsMax, now: now(), deadline };
         const shouldRetry = error.retryable && failureOf(error) !== undefined;
         const delay =
@@ -220,7 +222,7 @@ export class Invalidator {
         // Another attempt could not finish in time, and its timeout would be less informative than
         // this error.
         const isLate = now() + (delay ?? 0) > deadline - lastAttemptMs;
-        if (delay === undefined || isLate) throw final(error, uncertain);
+        if (delay === undefined || isLate) throw finalError(error, uncertain);
         tried.clear();
         tried.add(address);
         notifyRetry(options, error);
@@ -266,7 +268,10 @@ function partialFailureError(errors: readonly unknown[], isPartial: boolean): un
     return errors.find((error) => !(error instanceof CacheError));
   }
   const isUncertain = isPartial || cacheErrors.some(({ outcome }) => outcome === "indeterminate");
-  return final(cacheErrors.length === 1 ? first : combineErrors(first, cacheErrors), isUncertain);
+  return finalError(
+    cacheErrors.length === 1 ? first : combineErrors(first, cacheErrors),
+    isUncertain,
+  );
 }
 
 /** Combines the errors of all parts, since each may name different unconfirmed targets. */
@@ -279,7 +284,7 @@ function combineErrors(first: CacheError, all: readonly CacheError[]): CacheErro
   return new CacheError(code, texts.join("; "), { cause: first, outcome, details });
 }
 
-function final(error: CacheError, uncertain: boolean): CacheError {
+function finalError(error: CacheError, uncertain: boolean): CacheError {
   if (!uncertain || error.outcome === "indeterminate") return error;
   const text = `the invalidation may have reached only some shards: ${error.message}`;
   return new CacheError("INDETERMINATE", text, { cause: error, details: error.details });

@@ -35,7 +35,7 @@ export type PageRequest = {
   readonly pattern: Uint8Array;
 };
 
-const nothing = new Uint8Array(0);
+const noBytes = new Uint8Array(0);
 const pageSizeDefault = 1000;
 
 /** The first page's request. @throws {CacheError} INVALID_ARGUMENT naming the invalid option */
@@ -43,7 +43,7 @@ export function firstPage(namespace: string, options: KeysOptions): PageRequest 
   const { prefix, pattern, pageSize: count = pageSizeDefault } = options;
   assertValid(numberProblem("pageSize", count, 1, limits.scanKeysMax));
   const bytesOf = (text: Key | undefined) => {
-    return text === undefined || text.length === 0 ? nothing : keyBytes(text);
+    return text === undefined || text.length === 0 ? noBytes : keyBytes(text);
   };
   return { namespace, cursor: 0, count, prefix: bytesOf(prefix), pattern: bytesOf(pattern) };
 }

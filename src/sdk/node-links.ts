@@ -68,25 +68,25 @@ export class NodeLinks {
     const { path, requestSerialize, responseDeserialize } = originServiceDefinition.work;
     const stream = client.makeBidiStreamRequest(path, requestSerialize, responseDeserialize);
     this.#links.set(address, { client, stream });
-    let isOver = false;
-    const over = (): void => {
-      if (isOver) return;
-      isOver = true;
-      clearTimeout(late);
+    let isEnded = false;
+    const onEnd = (): void => {
+      if (isEnded) return;
+      isEnded = true;
+      clearTimeout(timer);
       client.close();
       if (this.#links.get(address)?.client === client) this.#links.delete(address);
       // An unreachable node needs no backoff: each retry costs only one connection attempt.
       setTimeout(() => this.#connectAll(), reconnectMs).unref();
     };
-    const late = setTimeout(over, acceptTimeoutMs).unref();
-    stream.on("error", over);
-    stream.on("end", over);
+    const timer = setTimeout(onEnd, acceptTimeoutMs).unref();
+    stream.on("error", onEnd);
+    stream.on("end", onEnd);
     stream.on("data", (task: cache.v1.OriginTask) => {
-      clearTimeout(late);
+      clearTimeout(timer);
       // The first message only confirms that the node has accepted the worker.
       if (task.id === 0) return;
       void this.#parts.perform(task).then((result) => {
-        if (!isOver) stream.write({ result: { ...result, id: task.id } });
+        if (!isEnded) stream.write({ result: { ...result, id: task.id } });
       });
     });
     stream.write({ worker: this.#parts.describe() });

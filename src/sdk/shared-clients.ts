@@ -16,7 +16,7 @@ const variables = [
 
 /** A global symbol, so that reloaded copies of this module share the registry. */
 const registryKey = Symbol.for("holdfast.clients");
-const home = globalThis as { [registryKey]?: Map<string, Entry<Closable>> };
+const globals = globalThis as { [registryKey]?: Map<string, Entry<Closable>> };
 
 /** The key under which a client is shared; undefined if it must not be shared. */
 export function sharedName({ shared, ...options }: ConnectOptions): string | undefined {
@@ -41,40 +41,43 @@ export async function sharedClient<Client extends Closable>(
   name: string,
   connect: () => Promise<Client>,
 ): Promise<Client> {
-  home[registryKey] ??= new Map();
-  const all = home[registryKey] as Map<string, Entry<Client>>;
+  globals[registryKey] ??= new Map();
+  const all = globals[registryKey] as Map<string, Entry<Client>>;
   const entry = all.get(name) ?? { client: connect(), users: 0 };
   all.set(name, entry);
   entry.users++;
-  const leave = async (): Promise<void> => {
+  const release = async (): Promise<void> => {
     if (--entry.users > 0) return;
     if (all.get(name) === entry) all.delete(name);
     await (await entry.client).close();
   };
   try {
-    return withRelease(await entry.client, leave);
+    return withRelease(await entry.client, release);
   } catch (error) {
     if (all.get(name) === entry) all.delete(name);
     throw error;
   }
 }
 
-type On = (...given: unknown[]) => () => void;
+type On = (...args: unknown[]) => () => void;
 
-/** A proxy of the client whose `close` removes its own listeners and calls `leave` once. */
-function withRelease<Client extends Closable>(client: Client, leave: () => Promise<void>): Client {
-  let left: Promise<void> | undefined;
+/** A proxy of the client whose `close` removes its own listeners and calls `release` once. */
+function withRelease<Client extends Closable>(
+  client: Client,
+  release: () => Promise<void>,
+): Client {
+  let released: Promise<void> | undefined;
   const listeners = new Set<() => void>();
   const close = (): Promise<void> => {
     for (const stop of listeners) stop();
     listeners.clear();
-    left ??= leave();
-    return left;
+    released ??= release();
+    return released;
   };
   const listening =
     (on: On): On =>
-    (...given) => {
-      const end = on.apply(client, given);
+    (...args) => {
+      const end = on.apply(client, args);
       const stop = (): void => {
         listeners.delete(stop);
         end();

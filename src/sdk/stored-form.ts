@@ -8,9 +8,9 @@ import { encoded } from "./item-fields.js";
 export class StoredForm<Value> {
   readonly given: Value;
   readonly #codec: Codec<Value>;
-  /** Undefined if the codec cannot encode the value, in which case `#problem` has the error. */
+  /** Undefined if the codec cannot encode the value, in which case `#error` has the error. */
   readonly #bytes: Uint8Array | undefined;
-  readonly #problem: unknown;
+  readonly #error: unknown;
 
   constructor(codec: Codec<Value>, given: Value) {
     this.given = given;
@@ -18,7 +18,7 @@ export class StoredForm<Value> {
     try {
       this.#bytes = encoded(codec, given);
     } catch (error) {
-      this.#problem = error;
+      this.#error = error;
     }
   }
 
@@ -28,7 +28,7 @@ export class StoredForm<Value> {
    * @throws {CacheError} ITEM_TOO_LARGE when no node would accept it
    */
   get bytes(): Uint8Array {
-    if (this.#bytes === undefined) throw this.#problem;
+    if (this.#bytes === undefined) throw this.#error;
     assertValid(valueProblem(this.#bytes));
     return this.#bytes;
   }
@@ -43,13 +43,13 @@ export class StoredForm<Value> {
     return this.#read(() => cloned(this.given));
   }
 
-  #read(otherwise: () => Value): Value {
+  #read(fallback: () => Value): Value {
     if (!isMutable(this.given) && makesNewBytes(this.#codec)) return this.given;
-    if (this.#bytes === undefined) return otherwise();
+    if (this.#bytes === undefined) return fallback();
     try {
       return this.#codec.decode(new Uint8Array(this.#bytes));
     } catch {
-      return otherwise();
+      return fallback();
     }
   }
 }

@@ -11,7 +11,7 @@ const unsafe = /[^\x21-\x7e]|[%,]/gu;
 
 /** Encodes a tag as a surrogate key. The application and the purger must agree on this. */
 export function surrogateKeyOf(tag: string): string {
-  return tag.replace(unsafe, (sign) => encodeURIComponent(sign));
+  return tag.replace(unsafe, (char) => encodeURIComponent(char));
 }
 
 /**

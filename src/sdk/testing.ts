@@ -222,9 +222,9 @@ export class FakeCache implements Cache {
     const sequence = this.#store.invalidate(namespace, targets, options.soft);
     this.#wake();
     const { keys } = targets;
-    const whole = { lo: slot(0), hi: slot(slotCount - 1) };
+    const allSlots = { lo: slot(0), hi: slot(slotCount - 1) };
     const ranges =
-      keys.length === 0 ? [whole] : keys.map((key) => ({ lo: slotOf(key), hi: slotOf(key) }));
+      keys.length === 0 ? [allSlots] : keys.map((key) => ({ lo: slotOf(key), hi: slotOf(key) }));
     const part = { shard: shardId(0), epoch: epoch(1), sequence, achieved: 1, missing: [] };
     const shards = ranges.map((slots) => ({ ...part, slots, outcome: "DONE" as const }));
     return { id: `${node}.${sequence}`, shards, appliedMs: { [node]: 0 }, mapVersion: 1 };

@@ -16,8 +16,8 @@ export function warnUnknownOptions(method: string, options: object | null, names
   if (typeof options !== "object" || options === null) return;
   for (const name in options) {
     if (name in names) continue;
-    const takes = Object.keys(names).join(", ");
-    warnOnce(`${method} ${name}`, `${method} ignores the option ${name}; valid options: ${takes}`);
+    const valid = Object.keys(names).join(", ");
+    warnOnce(`${method} ${name}`, `${method} ignores the option ${name}; valid options: ${valid}`);
   }
   const { ttl } = options as { readonly ttl?: unknown };
   if (typeof ttl !== "number" || ttl <= 0 || ttl >= secondMs) return;

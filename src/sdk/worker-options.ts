@@ -4,7 +4,7 @@
 import { readFileSync } from "node:fs";
 import * as z from "zod";
 import { redactedIn, unknownFieldName } from "../base/redaction.js";
-import { savedText } from "../base/saved-text.js";
+import { decodeTextFile } from "../base/saved-text.js";
 import { CacheError } from "../model/cache-error.js";
 import { tokenIn } from "../model/user.js";
 import { type ConnectOptions, endpointsProblem } from "./options.js";
@@ -60,7 +60,7 @@ const tokenFile = z.string().transform((path, context) => {
 function readToken(path: string): string | { readonly problem: string } {
   try {
     const problem = "does not contain a Holdfast token: expected 59 characters starting with hf_";
-    return tokenIn(savedText(readFileSync(path)).trim()) ?? { problem };
+    return tokenIn(decodeTextFile(readFileSync(path)).trim()) ?? { problem };
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
     return { problem: `cannot be read: ${code ?? message}` };

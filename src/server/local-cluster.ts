@@ -33,7 +33,7 @@ import {
 } from "./local/cluster-plan.js";
 import { isSecured } from "./local/credential-paths.js";
 import { runLinkedRegions } from "./local/linked-regions.js";
-import { administrator, ensureToken, prepareCredentials } from "./local/local-credentials.js";
+import { adminCredentials, ensureToken, prepareCredentials } from "./local/local-credentials.js";
 import { NodeProcess } from "./local/node-process.js";
 import { watchParent } from "./local/parent-watch.js";
 import { regionsOf, setHomeRegion } from "./local/regions.js";
@@ -176,7 +176,7 @@ class LocalCluster {
     // Keeps the launcher alive even when every node has died.
     setInterval(() => undefined, 60_000);
     const timeout = setTimeout(() => this.#reportUnhealthy(), timeoutMs);
-    const secured = this.#options.secure ? await administrator(this.#options.data) : undefined;
+    const secured = this.#options.secure ? await adminCredentials(this.#options.data) : undefined;
     const health = {
       addresses: this.#nodes.map((node) => node.address),
       replicated: this.#nodes.length > 1,
@@ -184,8 +184,8 @@ class LocalCluster {
       signal: this.#waiting.signal,
       secured,
     };
-    const begun = await awaitHealthy(health);
-    const status = begun && (await this.#setHome(secured)) ? await awaitHealthy(health) : begun;
+    const initial = await awaitHealthy(health);
+    const status = initial && (await this.#setHome(secured)) ? await awaitHealthy(health) : initial;
     clearTimeout(timeout);
     if (status === undefined) return;
     const { data, basePort, secure = false } = this.#options;
@@ -241,8 +241,8 @@ class LocalCluster {
     for (const one of this.#processes) one.stop();
     const stopMsMax = Math.max(0, ...this.#processes.map((one) => one.stopMsMax));
     const force = setTimeout(kill, stopMsMax + stopGraceMs);
-    const arg = "Writing the cache to disk; press Ctrl-C again to discard it.\n";
-    setTimeout(() => process.stdout.write(arg), slowStopMs).unref();
+    const notice = "Writing the cache to disk; press Ctrl-C again to discard it.\n";
+    setTimeout(() => process.stdout.write(notice), slowStopMs).unref();
     Promise.all(this.#processes.map((one) => one.ended)).then(
       () => {
         clearTimeout(force);

@@ -2,7 +2,7 @@
 
 import { runDetached } from "../cache/write/detached-view.js";
 import { serveSteps } from "../platform/step-thread.js";
-import { backgroundProgram } from "./step-world.js";
+import { backgroundProgram } from "./step-engine.js";
 
 serveSteps((query) => {
   const program = backgroundProgram(query);

@@ -26,13 +26,13 @@ import type { AdminService } from "./admin/admin-service.js";
 import type { DataNode } from "./data-node.js";
 import { type ForwardResponse, forwardFormatOf } from "./forward.js";
 import { ForwardBatches, forwardBatchesSince, mayBatch } from "./forward-batches.js";
+import { HotReadCache } from "./hot-read-cache.js";
 import { LoadRates } from "./load-rates.js";
 import { NearbyReads } from "./nearby-reads.js";
 import { NewNamespaces } from "./new-namespaces.js";
 import { Parking } from "./parking.js";
 import { endForwardedWait, PeerRequests } from "./peer-requests.js";
 import { type HeldLease, releaseLease } from "./release-lease.js";
-import { RememberedReads } from "./remembered-reads.js";
 import { ReplicaReads } from "./replica-reads.js";
 import {
   asOf,
@@ -50,7 +50,7 @@ import { shardOf } from "./request-shard.js";
 import { EarlierAttempts, resendTimer } from "./resends.js";
 
 /** The maximum parked requests to resume per turn. Thousands would block the event loop. */
-const resumedAtOnce = 512;
+const resumeBatchMax = 512;
 
 /** The entry point of the data plane on one node. */
 export class CacheService {
@@ -60,14 +60,14 @@ export class CacheService {
   readonly #rates = new LoadRates();
   readonly #replicaReads: ReplicaReads;
   readonly #nearby: NearbyReads;
-  readonly #remembered: RememberedReads;
+  readonly #readCache: HotReadCache;
   /** Each shard's record at the time its primary was last unreachable. */
   readonly #unreachableShards = new Map<ShardId, Shard>();
   readonly #forwards = new RunningForwards();
   readonly #batches: ForwardBatches<Forward>;
   readonly #newNamespaces: NewNamespaces;
   /** The last map against which all forwards were checked. */
-  #mapSeen: ShardMap | undefined;
+  #lastMap: ShardMap | undefined;
   #stopped = false;
   readonly #refusals: Refusals;
 
@@ -75,12 +75,12 @@ export class CacheService {
   constructor(node: DataNode, control: Pick<AdminService, "read">) {
     this.#node = node;
     this.#newNamespaces = new NewNamespaces(node.clock, control, (context, confirmed) => {
-      this.#caughtUp(context, confirmed);
+      this.#onCaughtUp(context, confirmed);
     });
     this.#identities = new IdentitySource(clientId(`node-${node.bootId}`));
     this.#replicaReads = new ReplicaReads(node);
     this.#nearby = new NearbyReads(node, this.#replicaReads);
-    this.#remembered = new RememberedReads(node.clock);
+    this.#readCache = new HotReadCache(node.clock);
     this.#refusals = new Refusals(node);
     const peers = new PeerRequests(node, {
       execute: (request, options, respond) => this.execute(request, options, respond),
@@ -108,7 +108,7 @@ export class CacheService {
     if (readYourWrites !== undefined && isReplicaRead(request)) {
       const namespace = this.#node.state.namespaces.get(request.namespace);
       const shard = request.kind === "scan" ? shardOf(this.#node.map(), request) : undefined;
-      effective = readYourWrites.inModeOf(namespace, request, shard?.slots);
+      effective = readYourWrites.withReadMode(namespace, request, shard?.slots);
     }
     this.#dispatch(requestContextOf(effective, options, response, now), now);
   }
@@ -156,12 +156,12 @@ export class CacheService {
   }
 
   /** Call this when a client disconnects. */
-  clientLeft(client: object): void {
-    this.#rates.left(client);
+  removeClient(client: object): void {
+    this.#rates.remove(client);
   }
 
   /** Releases a disconnected caller's load lease, so that the next caller need not wait. */
-  giveBack(lease: HeldLease): void {
+  releaseLease(lease: HeldLease): void {
     releaseLease(this, this.#node.clock, lease);
   }
 
@@ -212,23 +212,24 @@ export class CacheService {
       );
       return;
     }
-    if (this.#readHere(context, shard, now) || this.#readNearby(context, shard)) return;
+    if (this.#readLocally(context, shard, now) || this.#readNearby(context, shard)) return;
     if (shard.primary === undefined) this.#park(context, shard.id);
-    else if (shard.primary.node === this.#node.self) this.#runHere(context, shard, now);
+    else if (shard.primary.node === this.#node.self) this.#runLocally(context, shard, now);
     else if (this.#node.isCutOffFrom(shard.primary.node)) this.#noPrimary(context);
     // Other requests are already waiting, and one of them retries at every tick.
-    else if (context.attempt === 1 && this.#isAwaited(shard)) this.#park(context, shard.id);
+    else if (context.attempt === 1 && this.#isUnreachable(shard)) this.#park(context, shard.id);
     else this.#forward(context, shard, shard.primary.node, now);
   }
 
   /** Serves a read from local data, if the read mode allows it and the data is fresh enough. */
-  #readHere(context: RequestContext, shard: Shard, now: Instant): boolean {
+  #readLocally(context: RequestContext, shard: Shard, now: Instant): boolean {
     const { request } = context;
     if (!isReplicaRead(request)) return false;
-    const copied = this.#replicaReads.read(request, shard, now);
-    if (copied !== undefined) this.#node.copyReads++;
+    const replicaReply = this.#replicaReads.read(request, shard, now);
+    if (replicaReply !== undefined) this.#node.copyReads++;
     const { self } = this.#node;
-    const reply = copied ?? (request.kind === "get" && this.#remembered.find(request, shard, self));
+    const reply =
+      replicaReply ?? (request.kind === "get" && this.#readCache.find(request, shard, self));
     if (!reply) return false;
     this.#finish(context, { ok: true, reply });
     return true;
@@ -236,36 +237,36 @@ export class CacheService {
 
   /** Reads from a replica on another node in this region. Returns false if there is none. */
   #readNearby(context: RequestContext, shard: Shard): boolean {
-    const { request, options, hasAskedNearby, attempt } = context;
-    if (!isReplicaRead(request) || hasAskedNearby || !options.mayForward) return false;
+    const { request, options, triedNearby, attempt } = context;
+    if (!isReplicaRead(request) || triedNearby || !options.mayForward) return false;
     const to = this.#nearby.neighbourFor(request, shard);
     if (to === undefined) return false;
-    context.hasAskedNearby = true;
-    this.#nearby.ask(to, request, options.deadline, (reply) => {
+    context.triedNearby = true;
+    this.#nearby.read(to, request, options.deadline, (reply) => {
       if (attempt !== context.attempt || context.done) return;
       // The neighbour may have a newer map than this node and the caller.
-      const isAsAsked = options.epoch === 0 || options.epoch === reply?.fence.epoch;
-      if (reply !== undefined && isAsAsked) this.#finish(context, { ok: true, reply });
+      const epochMatches = options.epoch === 0 || options.epoch === reply?.fence.epoch;
+      if (reply !== undefined && epochMatches) this.#finish(context, { ok: true, reply });
       else this.#dispatch(context, this.#node.clock.now());
     });
     return true;
   }
 
-  #runHere(context: RequestContext, shard: Shard, now: Instant): void {
+  #runLocally(context: RequestContext, shard: Shard, now: Instant): void {
     const { attempt, options } = context;
-    const isAwaited = () => attempt === context.attempt && !context.done;
+    const isPending = () => attempt === context.attempt && !context.done;
     const respond = (executed: Executed): void => {
-      if (isAwaited()) this.#ranHere(context, shard.id, executed);
+      if (isPending()) this.#onLocalResult(context, shard.id, executed);
       else this.#releaseUndelivered(context.request, executed);
     };
     const driver = this.#node.shard(shard.id);
     const { request } = context;
-    if (request.kind === "get" && driver?.surelyLost(request)) {
+    if (request.kind === "get" && driver?.isLossCertain(request)) {
       this.#refuse(context, "WRITE_LOST", `shard ${shard.id} lost a write of this session`);
       return;
     }
     const isWanted = () =>
-      isAwaited() && options.caller?.hasLeft !== true && (options.isWanted?.() ?? true);
+      isPending() && options.caller?.hasLeft !== true && (options.isWanted?.() ?? true);
     const call = {
       deadline: options.deadline,
       longDeadline: longDeadlineOf(context),
@@ -274,20 +275,20 @@ export class CacheService {
       respond,
       isWanted,
     };
-    const taken = driver?.execute(asOf(request, context.begun, now), call);
-    if (taken !== true) this.#park(context, shard.id);
+    const accepted = driver?.execute(asOf(request, context.begun, now), call);
+    if (accepted !== true) this.#park(context, shard.id);
   }
 
-  #ranHere(context: RequestContext, shard: ShardId, executed: Executed): void {
+  #onLocalResult(context: RequestContext, shard: ShardId, executed: Executed): void {
     // ⚑ absent-as-of-now
-    if (this.#mayBeBehind(context, executed)) return;
+    if (this.#deferIfUnknown(context, executed)) return;
     if (executed.ok || !mayRetry(context, executed.error, this.#node.clock))
       this.#finish(context, executed);
-    else this.#again(context, executed.error, shard);
+    else this.#retry(context, executed.error, shard);
   }
 
   /** Defers the request if this node may not know its namespace yet. Returns true if handled. */
-  #mayBeBehind(context: RequestContext, executed: Executed): boolean {
+  #deferIfUnknown(context: RequestContext, executed: Executed): boolean {
     if (executed.ok || executed.error.code !== "UNKNOWN_NAMESPACE" || context.isCurrent)
       return false;
     if (!this.#newNamespaces.add(context)) {
@@ -297,7 +298,7 @@ export class CacheService {
   }
 
   /** If `confirmed`, this node now knows every namespace created before the request. */
-  #caughtUp(context: RequestContext, confirmed: boolean): void {
+  #onCaughtUp(context: RequestContext, confirmed: boolean): void {
     context.isCurrent = true;
     if (confirmed) this.#dispatch(context, this.#node.clock.now());
     else
@@ -312,9 +313,9 @@ export class CacheService {
     const { caller, deadline, trace } = context.options;
     const request = asOf(context.request, context.begun, now);
     const isBounded = request.kind === "get" && request.readMode === "bounded";
-    const askedWall = isBounded ? this.#node.clock.wall() : undefined;
+    const sentWall = isBounded ? this.#node.clock.wall() : undefined;
     const { epoch } = shard;
-    const forward = { context, shard: shard.id, epoch, to, requestedAt: now, askedWall };
+    const forward = { context, shard: shard.id, epoch, to, requestedAt: now, sentWall };
     if (caller !== undefined) caller.onLeave = () => endForwardedWait(this.#node, forward);
     context.forwarded = forward;
     this.#forwards.add(context);
@@ -331,8 +332,7 @@ export class CacheService {
     const { decode } = answer;
     const late =
       context.request.kind === "load"
-        ? (onLateResponse: ForwardResponse) =>
-            this.#releaseUndelivered(context.request, onLateResponse)
+        ? (lateResponse: ForwardResponse) => this.#releaseUndelivered(context.request, lateResponse)
         : undefined;
     const onResend = (reason: ResendReason): void => this.#resend(forward, reason);
     const call = { to, method, payload, deadline, decode, late, serveBy, isOverdue, onResend };
@@ -364,7 +364,7 @@ export class CacheService {
   }
 
   #conclude(forward: Forward, outcome: CallOutcome<ForwardResponse>): void {
-    const { context, epoch, requestedAt, askedWall } = forward;
+    const { context, epoch, requestedAt, sentWall } = forward;
     const { request } = context;
     const response = outcome.kind === "answered" ? outcome.answer : undefined;
     if (context.forwarded !== forward || context.done) {
@@ -378,13 +378,17 @@ export class CacheService {
     this.#forwards.delete(context);
     context.forwarded = undefined;
     const reply = response?.ok ? response.reply : undefined;
-    if (askedWall !== undefined && request.kind === "get" && reply?.kind === "get") {
-      this.#remembered.note(request, reply, { requestedAt, askedWall });
+    if (sentWall !== undefined && request.kind === "get" && reply?.kind === "get") {
+      this.#readCache.store(request, reply, { requestedAt, sentWall });
     }
-    this.#answered(context, forward.shard, outcome);
+    this.#onForwardOutcome(context, forward.shard, outcome);
   }
 
-  #answered(context: RequestContext, shard: ShardId, outcome: CallOutcome<ForwardResponse>): void {
+  #onForwardOutcome(
+    context: RequestContext,
+    shard: ShardId,
+    outcome: CallOutcome<ForwardResponse>,
+  ): void {
     if (outcome.kind === "answered") {
       const { answer } = outcome;
       if (!answer.ok && isNeedsTime(answer.error) && extendDeadlines(context)) {
@@ -399,7 +403,7 @@ export class CacheService {
         return;
       }
       this.#markUnreachable(shard);
-      this.#again(context, answer.error, shard);
+      this.#retry(context, answer.error, shard);
       return;
     }
     // ⚑ late-forward-is-unknown
@@ -419,12 +423,12 @@ export class CacheService {
   }
 
   /** Whether the shard's primary is marked unreachable and requests are parked for it. */
-  #isAwaited(shard: Shard): boolean {
+  #isUnreachable(shard: Shard): boolean {
     return this.#unreachableShards.get(shard.id) === shard && this.#parking.has(shard.id);
   }
 
   /** Retries once the local map has caught up with the error. */
-  #again(context: RequestContext, error: CacheError, shard: ShardId): void {
+  #retry(context: RequestContext, error: CacheError, shard: ShardId): void {
     if (error.outcome === "indeterminate") {
       context.maybeDone = true;
       context.earlier?.add(shardOf(this.#node.map(), context.request)?.epoch ?? 0);
@@ -436,7 +440,7 @@ export class CacheService {
   /** Releases the load lease, if any, in a response that cannot be delivered. */
   #releaseUndelivered(request: DataRequest, executed: Executed): void {
     const lease = leaseOf(executed);
-    if (request.kind === "load" && lease !== undefined) this.giveBack({ ...request, lease });
+    if (request.kind === "load" && lease !== undefined) this.releaseLease({ ...request, lease });
   }
 
   #park(context: RequestContext, shard: ShardId | undefined): void {
@@ -458,8 +462,8 @@ export class CacheService {
     if (this.#forwards.size === 0 && this.#parking.length === 0) return;
     const map = this.#node.map();
     const now = this.#node.clock.now();
-    const isNew = map !== this.#mapSeen;
-    this.#mapSeen = map;
+    const isNew = map !== this.#lastMap;
+    this.#lastMap = map;
     for (const context of isNew ? this.#forwards.list() : []) {
       const forwarded = context.forwarded;
       if (forwarded === undefined) continue;
@@ -480,7 +484,7 @@ export class CacheService {
         probed.add(shard);
         return isFirst;
       },
-      resumedAtOnce,
+      resumeBatchMax,
       (shard) => this.#mayProceed(map, shard, atTick),
     );
     for (const context of ready) this.#dispatch(context, now);
@@ -510,9 +514,9 @@ export class CacheService {
     for (const context of this.#forwards.list()) {
       if (context.forwarded === undefined) continue;
       if (!this.#node.isCutOffFrom(context.forwarded.to)) continue;
-      if (context.hasAskedNearby) {
+      if (context.triedNearby) {
         // A neighbour that detected the partition first has declined the read, but serves it now.
-        context.hasAskedNearby = false;
+        context.triedNearby = false;
         this.#forwards.delete(context);
         this.#dispatch(context, this.#node.clock.now());
         continue;
@@ -587,7 +591,7 @@ export class CacheService {
 }
 
 function complete({ request, options, respond }: RequestContext, executed: Executed): void {
-  if (executed.ok) options.readYourWrites?.answered(request, executed.reply);
+  if (executed.ok) options.readYourWrites?.recordReply(request, executed.reply);
   respond(executed);
 }
 

@@ -29,8 +29,8 @@ export class ClientConnection {
   /** The terms on which the client's near cache may store the key's current value. */
   nearTerms(namespace: string, key: Uint8Array): NearTerms | undefined {
     // The client would cache it under the key's usual slot, where its changes are not announced.
-    const isElsewhere = this.#slots.homeOf(namespace) !== undefined;
-    return isElsewhere ? undefined : this.#cache.nearTerms(namespace, key);
+    const isSingleSlot = this.#slots.homeOf(namespace) !== undefined;
+    return isSingleSlot ? undefined : this.#cache.nearTerms(namespace, key);
   }
 
   /** Counts hits in the client's near cache. */
@@ -39,8 +39,8 @@ export class ClientConnection {
   }
 
   /** Releases a load lease that the client will not use. */
-  giveBack({ namespace, key, lease }: HeldLease): void {
-    this.#cache.giveBack({ namespace, key: this.#slots.stored(namespace, key), lease });
+  releaseLease({ namespace, key, lease }: HeldLease): void {
+    this.#cache.releaseLease({ namespace, key: this.#slots.stored(namespace, key), lease });
   }
 
   /** The client's maximum loads per second while it cannot reach the cache. */
@@ -61,6 +61,6 @@ export class ClientConnection {
 
   /** Call this when the client disconnects, so that its share goes to the others. */
   close(): void {
-    this.#cache.clientLeft(this);
+    this.#cache.removeClient(this);
   }
 }

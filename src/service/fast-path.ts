@@ -80,7 +80,7 @@ export class FastPath {
   /** Undefined means that there is no batch. */
   #shards: ShardTable | undefined;
   /** The batch's request count, and the trailing run of one kind that has not been metered yet. */
-  #answered = 0;
+  #served = 0;
   #metered: MeteredRequests | undefined;
   #uncounted = 0;
   /** The time per request in the last batch. */
@@ -108,7 +108,7 @@ export class FastPath {
     const now = node.clock.now();
     this.now = now;
     this.#shards = node.leased(now, leaseLeftMsMin);
-    if (node.state !== this.#state) this.#followState();
+    if (node.state !== this.#state) this.#refreshState();
     return this.#shards !== undefined;
   }
 
@@ -157,7 +157,7 @@ export class FastPath {
   /** Whether this node is the slot's primary, and has served it. Its lease may have expired. */
   leads(slot: Slot): boolean {
     const node = this.#node;
-    if (node.state !== this.#state) this.#followState();
+    if (node.state !== this.#state) this.#refreshState();
     const shard = this.#map.shards[this.#slotTable[slot] ?? -1];
     return (
       shard?.primary?.node === node.self && node.shard(shard.id)?.fastPath.servesAt(0) === true
@@ -166,7 +166,7 @@ export class FastPath {
 
   /** Records that the batch has a reply that depends on the lease. */
   served(): void {
-    this.#answered++;
+    this.#served++;
   }
 
   #count(route: FastPathRoute, kind: DataRequest["kind"]): void {
@@ -194,10 +194,10 @@ export class FastPath {
   end(): boolean {
     const shards = this.#shards;
     this.#shards = undefined;
-    if (this.#answered === 0) return true;
+    if (this.#served === 0) return true;
     const now = this.#node.clock.now();
-    this.eachMs = (now - this.now) / this.#answered;
-    this.#answered = 0;
+    this.eachMs = (now - this.now) / this.#served;
+    this.#served = 0;
     this.#updateMeter();
     // ⚑ batch-ends-under-its-lease
     return this.#node.leased(now, 0) === shards;
@@ -212,7 +212,7 @@ export class FastPath {
     return shard?.servesAt(epoch) ? shard : undefined;
   }
 
-  #followState(): void {
+  #refreshState(): void {
     const { state } = this.#node;
     this.#state = state;
     this.#map = this.#node.map();

@@ -10,7 +10,7 @@ import type { ScanReply } from "../model/data-request.js";
 import { type ShardId, slot } from "../model/ids.js";
 import { limits } from "../model/limits.js";
 import type { ReadMode } from "../model/namespace-config.js";
-import { behind } from "../model/one-slot.js";
+import { withHomeTag } from "../model/one-slot.js";
 import type { ShardMap } from "../model/shard-map.js";
 import { walkEnd } from "../model/shard-store.js";
 import { slotCount } from "../model/slot.js";
@@ -63,8 +63,8 @@ const scanMs = 20;
 /** The minimum number of items that a request examines, to amortize its cost. */
 const visitsMin = 64;
 /** The number of shards that a scan queries concurrently. */
-const asksAtOnceMax = 16;
-const versionNeeded = 2;
+const concurrencyMax = 16;
+const requiredVersion = 2;
 const positionEnd = slotCount * walkEnd;
 /** A cursor also encodes its shard's merge count, using this many distinct values. */
 const mergeMarks = 64;
@@ -92,23 +92,24 @@ export class KeyScan {
     respond: (response: ScannedKeys | CacheError) => void,
   ): void {
     const present = this.#options.clusterVersion();
-    if (present < versionNeeded) {
-      respond(needsVersion("listing keys", { needed: versionNeeded, present }));
+    if (present < requiredVersion) {
+      respond(needsVersion("listing keys", { needed: requiredVersion, present }));
       return;
     }
     const home = this.#options.slots?.homeOf(request.namespace);
     if (home === undefined) {
-      new Page(this.#options, { request, deadline, respond }).goOn();
+      new Page(this.#options, { request, deadline, respond }).advance();
       return;
     }
     const { tag, slot: homeSlot } = home;
-    const prefix = behind(tag, request.prefix);
-    const pattern = request.pattern.length === 0 ? request.pattern : behind(tag, request.pattern);
+    const prefix = withHomeTag(tag, request.prefix);
+    const pattern =
+      request.pattern.length === 0 ? request.pattern : withHomeTag(tag, request.pattern);
     const { includes = () => true } = request;
     const isHome = (shard: ShardId): boolean =>
       this.#options.map().slotTable[homeSlot] === shard && includes(shard);
     const requested = { ...request, prefix, pattern, includes: isHome };
-    const shown = (response: ScannedKeys | CacheError): void => {
+    const stripTag = (response: ScannedKeys | CacheError): void => {
       if (response instanceof CacheError) {
         respond(response);
         return;
@@ -119,7 +120,7 @@ export class KeyScan {
       }));
       respond({ ...response, entries });
     };
-    new Page(this.#options, { request: requested, deadline, respond: shown }).goOn();
+    new Page(this.#options, { request: requested, deadline, respond: stripTag }).advance();
   }
 }
 
@@ -130,9 +131,9 @@ export function hasKeys(
   deadline: Instant,
   respond: (response: boolean | CacheError) => void,
 ): void {
-  const whole = { namespace, prefix: emptyBytes, pattern: emptyBytes, headBytes: 0 };
+  const allKeys = { namespace, prefix: emptyBytes, pattern: emptyBytes, headBytes: 0 };
   const scanFrom = (cursor: number): void => {
-    keys.scan({ ...whole, cursor, count: 1 }, deadline, (response) => {
+    keys.scan({ ...allKeys, cursor, count: 1 }, deadline, (response) => {
       if (response instanceof CacheError) respond(response);
       else if (response.entries.length > 0 || response.cursor === 0)
         respond(response.entries.length > 0);
@@ -154,7 +155,7 @@ type MarkedReply = ScanReply & { readonly mark: number };
 class Page {
   readonly #options: KeyScanOptions;
   readonly #call: Call;
-  readonly #begun: Instant;
+  readonly #startedAt: Instant;
   readonly #visits: number;
   readonly #entries: ScanReply["entries"][number][] = [];
   /** The scan position: a slot, and a key hash within its shard. */
@@ -166,16 +167,16 @@ class Page {
   readonly #replies = new Map<number, MarkedReply | CacheError | undefined>();
   #scanned = 0;
   /** The number of fully scanned shards, and how many to query concurrently. */
-  #ended = 0;
+  #shardsDone = 0;
   #width = 1;
   #isRunning = false;
-  #isOver = false;
+  #isDone = false;
 
   constructor(options: KeyScanOptions, call: Call) {
     const { cursor, count } = call.request;
     this.#options = options;
     this.#call = call;
-    this.#begun = options.clock.now();
+    this.#startedAt = options.clock.now();
     this.#visits = Math.min(limits.scanLooksMax, Math.max(count, visitsMin));
     this.#slot = Math.floor((cursor % positionEnd) / walkEnd);
     this.#mark = Math.floor(cursor / positionEnd);
@@ -183,34 +184,34 @@ class Page {
   }
 
   /** Consumes the available responses in slot order, and requests more. */
-  goOn(): void {
+  advance(): void {
     // Local replies arrive synchronously, so guard against reentry.
-    if (this.#isRunning || this.#isOver) return;
+    if (this.#isRunning || this.#isDone) return;
     this.#isRunning = true;
-    while (!this.#isOver && this.#step());
+    while (!this.#isDone && this.#step());
     this.#isRunning = false;
   }
 
   /** Returns false if the next response is still in flight. */
   #step(): boolean {
     const { request } = this.#call;
-    const slot = this.#included(this.#slot);
+    const slot = this.#nextIncluded(this.#slot);
     if (slot !== this.#slot) this.#move(slot, 0);
     if (slot >= slotCount) return this.#end({ entries: this.#entries, cursor: 0 });
     const reply = this.#replies.get(slot);
-    const isLong =
+    const isOverdue =
       reply === undefined &&
       this.#scanned >= request.count &&
-      this.#options.clock.now() - this.#begun > scanMs;
-    if (this.#entries.length >= request.count || isLong) {
+      this.#options.clock.now() - this.#startedAt > scanMs;
+    if (this.#entries.length >= request.count || isOverdue) {
       return this.#end({ entries: this.#entries, cursor: this.#cursor() });
     }
-    if (reply !== undefined) return this.#take(reply);
-    this.#askFrom(slot);
+    if (reply !== undefined) return this.#consume(reply);
+    this.#queryFrom(slot);
     return this.#replies.get(slot) !== undefined;
   }
 
-  #take(reply: MarkedReply | CacheError): boolean {
+  #consume(reply: MarkedReply | CacheError): boolean {
     this.#replies.delete(this.#slot);
     if (reply instanceof CacheError) return this.#end(reply);
     for (const one of reply.entries) this.#entries.push(one);
@@ -220,12 +221,12 @@ class Page {
       this.#mark = reply.mark;
       return true;
     }
-    this.#ended++;
+    this.#shardsDone++;
     this.#move(reply.slots.hi + 1, 0);
     // Shards after the end of the page would be read needlessly.
     const missing = this.#call.request.count - this.#entries.length;
-    const likely = Math.ceil((missing * this.#ended) / Math.max(1, this.#entries.length));
-    this.#width = Math.max(1, Math.min(2 * this.#width, asksAtOnceMax, likely));
+    const likely = Math.ceil((missing * this.#shardsDone) / Math.max(1, this.#entries.length));
+    this.#width = Math.max(1, Math.min(2 * this.#width, concurrencyMax, likely));
     return true;
   }
 
@@ -242,25 +243,25 @@ class Page {
   }
 
   #end(response: ScannedKeys | CacheError): false {
-    this.#isOver = true;
+    this.#isDone = true;
     this.#call.respond(response);
     return false;
   }
 
   /** Queries a slot's shard and the next few shards, unless they were already queried. */
-  #askFrom(first: number): void {
+  #queryFrom(first: number): void {
     const { shards, slotTable } = this.#options.map();
     let hash = this.#hash;
     for (let at = first, left = this.#width; at < slotCount && left > 0; left--) {
-      if (!this.#replies.has(at)) this.#ask(at, hash);
+      if (!this.#replies.has(at)) this.#query(at, hash);
       hash = 0;
       const next = (shards[slotTable[at] ?? -1]?.slots.hi ?? slotCount) + 1;
-      at = this.#included(next);
+      at = this.#nextIncluded(next);
     }
   }
 
   /** The first slot at or after `from` whose shard is included. */
-  #included(from: number): number {
+  #nextIncluded(from: number): number {
     const { includes } = this.#call.request;
     const { shards, slotTable } = this.#options.map();
     let at = from;
@@ -272,7 +273,7 @@ class Page {
     return at;
   }
 
-  #ask(at: number, hash: number): void {
+  #query(at: number, hash: number): void {
     const { namespace, prefix, pattern, headBytes, readYourWrites, readMode } = this.#call.request;
     const { shards, slotTable } = this.#options.map();
     const shard = shards[slotTable[at] ?? -1];
@@ -281,8 +282,8 @@ class Page {
     // ⚑ merged-is-listed-anew
     const cursor = this.#mark === mark || this.#mark === anyMark ? hash : 0;
     const range = { slot: slot(at), cursor, looks: this.#visits };
-    const what = { namespace, prefix, pattern, headBytes, readMode };
-    const request = { kind: "scan", ...what, ...range } as const;
+    const filter = { namespace, prefix, pattern, headBytes, readMode };
+    const request = { kind: "scan", ...filter, ...range } as const;
     const options = { deadline: this.#call.deadline, mayForward: true, epoch: 0, readYourWrites };
     this.#replies.set(at, undefined);
     this.#options.cache.execute(request, options, (executed) => {
@@ -292,14 +293,14 @@ class Page {
         const isMergedSince = cursor > 0 && reply.slots.hi > (shard?.slots.hi ?? slotCount);
         // A nearby replica may not have merged yet, so its position does not apply to the other
         // part.
-        const isOfPart = shard?.merge !== undefined && reply.fence.epoch <= shard.merge.epoch;
-        const next = { mark: isOfPart ? 0 : mark, cursor: isMergedSince ? 0 : reply.cursor };
+        const isPreMerge = shard?.merge !== undefined && reply.fence.epoch <= shard.merge.epoch;
+        const next = { mark: isPreMerge ? 0 : mark, cursor: isMergedSince ? 0 : reply.cursor };
         this.#replies.set(at, { ...reply, ...next });
       } else {
         const text = "unexpected response to a scan";
         this.#replies.set(at, new CacheError("INTERNAL", text));
       }
-      this.goOn();
+      this.advance();
     });
   }
 }

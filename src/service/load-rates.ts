@@ -6,12 +6,12 @@ import { after, type Duration, type Instant } from "../base/time.js";
 /** A client counts as active for this long after its last request. */
 const recentMs: Duration = 60_000;
 /** The interval between removals of inactive clients. */
-const countedMs: Duration = 250;
+const pruneMs: Duration = 250;
 
 type Clients = {
   /** When each client last requested a lease, most recent last. */
   readonly seen: Map<object, Instant>;
-  countAt: Instant;
+  pruneAt: Instant;
 };
 
 export class LoadRates {
@@ -29,24 +29,24 @@ export class LoadRates {
   ): number {
     let clients = this.#namespaces.get(namespace);
     if (clients === undefined) {
-      clients = { seen: new Map(), countAt: now };
+      clients = { seen: new Map(), pruneAt: now };
       this.#namespaces.set(namespace, clients);
     }
     const { seen } = clients;
     seen.delete(client);
     seen.set(client, now);
-    if (now >= clients.countAt) {
+    if (now >= clients.pruneAt) {
       for (const [one, at] of seen) {
         if (after(at, recentMs) > now) break;
         seen.delete(one);
       }
-      clients.countAt = after(now, countedMs);
+      clients.pruneAt = after(now, pruneMs);
     }
     return perSecond / seen.size;
   }
 
   /** Removes a disconnected client. */
-  left(client: object): void {
+  remove(client: object): void {
     for (const [namespace, { seen }] of this.#namespaces) {
       seen.delete(client);
       if (seen.size === 0) this.#namespaces.delete(namespace);

@@ -22,7 +22,7 @@ import { shardOf } from "./request-shard.js";
 const version = 3;
 /** The timeout within the region, and how long an unresponsive node is skipped. */
 const requestMs = 150;
-const silentMs = 1000;
+const backoffMs = 1000;
 
 /** The read, including fields that forwarded requests normally omit. */
 const requestFormat = message(
@@ -43,7 +43,7 @@ const responseFormat = message(optional(dataReply), undefined, version);
 export class NearbyReads {
   readonly #node: DataNode;
   /** Unresponsive neighbours, and the time until which each is skipped. */
-  readonly #silent = new Map<NodeId, Instant>();
+  readonly #skippedUntil = new Map<NodeId, Instant>();
 
   constructor(node: DataNode, replicas: ReplicaReads) {
     this.#node = node;
@@ -54,8 +54,8 @@ export class NearbyReads {
       let replicaReply: ReplicaReply | undefined;
       // If only this node is partitioned, the other still reaches the primary and must not get
       // values of unbounded age.
-      const isAlone = node.isCutOff() && !isCutOff;
-      if (isReplicaRead(requested) && (!isAlone || mode.readMode === "bounded")) {
+      const isIsolated = node.isCutOff() && !isCutOff;
+      if (isReplicaRead(requested) && (!isIsolated || mode.readMode === "bounded")) {
         const request = { ...requested, ...mode };
         const shard = shardOf(map, requested);
         replicaReply = shard && replicas.read(request, shard, now);
@@ -75,15 +75,15 @@ export class NearbyReads {
     if (node.shard(shard.id) !== undefined) return undefined;
     const { nodes } = node.map();
     const region = nodes.get(node.self)?.region;
-    const isHere = (id: NodeId): boolean => nodes.get(id)?.region === region;
-    if (shard.primary !== undefined && isHere(shard.primary.node)) return undefined;
+    const isInRegion = (id: NodeId): boolean => nodes.get(id)?.region === region;
+    if (shard.primary !== undefined && isInRegion(shard.primary.node)) return undefined;
     const now = node.clock.now();
-    const isSilent = (id: NodeId): boolean => (this.#silent.get(id) ?? now) > now;
-    return holdersOf(shard).find(({ node: id }) => isHere(id) && !isSilent(id))?.node;
+    const isSkipped = (id: NodeId): boolean => (this.#skippedUntil.get(id) ?? now) > now;
+    return holdersOf(shard).find(({ node: id }) => isInRegion(id) && !isSkipped(id))?.node;
   }
 
   /** Calls `done` with the response, or with undefined when the primary must serve the read. */
-  ask(
+  read(
     to: NodeId,
     request: ReplicaRead,
     deadline: Instant,
@@ -106,8 +106,8 @@ export class NearbyReads {
       decode: responseFormat.decode,
     } as const;
     calls.call(call, (outcome) => {
-      if (outcome.kind === "answered") this.#silent.delete(to);
-      else this.#silent.set(to, after(clock.now(), silentMs));
+      if (outcome.kind === "answered") this.#skippedUntil.delete(to);
+      else this.#skippedUntil.set(to, after(clock.now(), backoffMs));
       const reply = outcome.kind === "answered" ? outcome.answer : undefined;
       done(reply?.kind === request.kind ? (reply as ReplicaReply) : undefined);
     });

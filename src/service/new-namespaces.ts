@@ -17,11 +17,11 @@ export class NewNamespaces {
   readonly #control: Pick<AdminService, "read">;
   readonly #resume: Resume;
   /** The requests covered by the in-flight query, and those that need the next one. */
-  #requested = new Parking();
+  #current = new Parking();
   #next = new Parking();
   #isQuerying = false;
   /** At most one query per tick, since a client may keep using a wrong name. */
-  #hasRequested = false;
+  #queriedThisTick = false;
 
   constructor(clock: Clock, control: Pick<AdminService, "read">, resume: Resume) {
     this.#clock = clock;
@@ -31,39 +31,39 @@ export class NewNamespaces {
 
   /** Whether a tick is needed soon. */
   get isWaiting(): boolean {
-    return this.#hasRequested || this.#isQuerying;
+    return this.#queriedThisTick || this.#isQuerying;
   }
 
   /** Queues a request. Returns false if the queue is full. */
   add(context: RequestContext): boolean {
     if (!this.#next.add(context, undefined)) return false;
-    if (!this.#hasRequested) this.#ask();
+    if (!this.#queriedThisTick) this.#query();
     return true;
   }
 
   /** Fails requests that have timed out, and starts a new lookup for recent ones. */
   tick(now: Instant): void {
-    this.#hasRequested = false;
-    if (this.#requested.length + this.#next.length === 0) return;
-    for (const parking of [this.#requested, this.#next]) {
+    this.#queriedThisTick = false;
+    if (this.#current.length + this.#next.length === 0) return;
+    for (const parking of [this.#current, this.#next]) {
       for (const context of parking.expired(now)) this.#resume(context, false);
     }
-    if (this.#next.length > 0) this.#ask();
+    if (this.#next.length > 0) this.#query();
   }
 
   takeAll(): readonly RequestContext[] {
-    return [this.#requested, this.#next].flatMap((parking) => parking.take());
+    return [this.#current, this.#next].flatMap((parking) => parking.take());
   }
 
-  #ask(): void {
+  #query(): void {
     if (this.#isQuerying) return;
     this.#isQuerying = true;
-    this.#hasRequested = true;
-    [this.#requested, this.#next] = [this.#next, this.#requested];
+    this.#queriedThisTick = true;
+    [this.#current, this.#next] = [this.#next, this.#current];
     const deadline = after(this.#clock.now(), limits.ownerWaitMs);
     this.#control.read(deadline, (_state, { confirmed }) => {
       this.#isQuerying = false;
-      for (const context of this.#requested.take()) this.#resume(context, confirmed);
+      for (const context of this.#current.take()) this.#resume(context, confirmed);
     });
   }
 }

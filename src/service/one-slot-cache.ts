@@ -3,7 +3,7 @@
 
 import type { Respond } from "../driver/shard/shard-call.js";
 import type { DataRequest } from "../model/data-request.js";
-import { behind } from "../model/one-slot.js";
+import { withHomeTag } from "../model/one-slot.js";
 import type { ClientCache } from "./client-cache.js";
 import type { OneSlots } from "./one-slots.js";
 import type { ExecuteOptions } from "./request-context.js";
@@ -23,18 +23,22 @@ export class OneSlotCache implements ClientCache {
       this.#cache.execute(request, options, respond);
       return;
     }
-    const key = behind(home.tag, request.key);
+    const key = withHomeTag(home.tag, request.key);
     // A routing client's epoch refers to the key's usual slot, so it is ignored.
-    this.#cache.execute(placed(request, key, options), { ...options, epoch: 0 }, (executed) => {
-      const isGet = executed.ok && executed.reply.kind === "get";
-      // Clients would cache a hot value under the key's usual slot.
-      respond(isGet ? { ok: true, reply: { ...executed.reply, hot: undefined } } : executed);
-    });
+    this.#cache.execute(
+      withStoredKey(request, key, options),
+      { ...options, epoch: 0 },
+      (executed) => {
+        const isGet = executed.ok && executed.reply.kind === "get";
+        // Clients would cache a hot value under the key's usual slot.
+        respond(isGet ? { ok: true, reply: { ...executed.reply, hot: undefined } } : executed);
+      },
+    );
   }
 }
 
 /** Rewrites the request to use the stored key. */
-function placed<R extends Extract<DataRequest, { key?: unknown }>>(
+function withStoredKey<R extends Extract<DataRequest, { key?: unknown }>>(
   request: R,
   key: Uint8Array,
   { epoch }: ExecuteOptions,
@@ -42,7 +46,7 @@ function placed<R extends Extract<DataRequest, { key?: unknown }>>(
   if (request.kind === "load") return { ...request, key, near: false };
   if (request.kind !== "get") return { ...request, key };
   // The client's history refers to the key's usual slot, and does not apply to this slot.
-  const isPast = epoch !== 0 || request.readMode === "session";
-  const rest = isPast ? { readMode: "linearizable", seen: [], atLeast: undefined } : {};
-  return { ...request, key, near: false, ...rest } as DataRequest;
+  const usesHistory = epoch !== 0 || request.readMode === "session";
+  const overrides = usesHistory ? { readMode: "linearizable", seen: [], atLeast: undefined } : {};
+  return { ...request, key, near: false, ...overrides } as DataRequest;
 }

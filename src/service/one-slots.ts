@@ -3,7 +3,7 @@
 
 import type { NamespaceId, Slot } from "../model/ids.js";
 import type { NamespaceConfig } from "../model/namespace-config.js";
-import { behind, homeTagOf, withAlias, withoutAlias } from "../model/one-slot.js";
+import { homeTagOf, withAlias, withHomeTag, withoutAlias } from "../model/one-slot.js";
 import { slotOf } from "../model/slot.js";
 
 type Namespaces = ReadonlyMap<
@@ -17,7 +17,7 @@ type Home = { readonly tag: Uint8Array; readonly slot: Slot; readonly slotOf: ()
 export class OneSlots {
   readonly #namespaces: () => Namespaces;
   /** The namespace state for which the home slots were computed. */
-  #seen: Namespaces | undefined;
+  #snapshot: Namespaces | undefined;
   #homes: ReadonlyMap<string, Home> = new Map();
 
   /** @param namespaces returns the current namespaces, as the same object until they change */
@@ -28,7 +28,7 @@ export class OneSlots {
   /** Returns undefined unless the namespace is single-slot. */
   homeOf(namespace: string): Home | undefined {
     const namespaces = this.#namespaces();
-    if (this.#seen !== namespaces) this.#record(namespaces);
+    if (this.#snapshot !== namespaces) this.#rebuild(namespaces);
     return this.#homes.size === 0 ? undefined : this.#homes.get(namespace);
   }
 
@@ -40,7 +40,7 @@ export class OneSlots {
   /** The key under which an item is stored. */
   stored(namespace: string, key: Uint8Array): Uint8Array {
     const home = this.homeOf(namespace);
-    return home === undefined ? withAlias(key) : behind(home.tag, key);
+    return home === undefined ? withAlias(key) : withHomeTag(home.tag, key);
   }
 
   /** Returns the key as clients see it. */
@@ -49,7 +49,7 @@ export class OneSlots {
     return home === undefined ? withoutAlias(stored) : stored.subarray(home.tag.length);
   }
 
-  #record(namespaces: Namespaces): void {
+  #rebuild(namespaces: Namespaces): void {
     const homes = new Map<string, Home>();
     for (const [name, { id, config }] of namespaces) {
       if (!config.oneSlot) continue;
@@ -57,7 +57,7 @@ export class OneSlots {
       const slot = slotOf(tag);
       homes.set(name, { tag, slot, slotOf: () => slot });
     }
-    this.#seen = namespaces;
+    this.#snapshot = namespaces;
     this.#homes = homes;
   }
 }

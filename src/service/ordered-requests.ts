@@ -236,7 +236,7 @@ export class OrderedRequests implements ClientCache {
       const executed = responses[at];
       if (executed?.ok === true) {
         queue.waiting.shift();
-        one.options.readYourWrites?.answered(one.request, executed.reply);
+        one.options.readYourWrites?.recordReply(one.request, executed.reply);
         this.#respond(one, executed);
       } else if (executed !== undefined || outcome.kind !== "answered") {
         // It is retried alone, with the full deadline and the usual failover handling.

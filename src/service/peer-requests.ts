@@ -35,9 +35,9 @@ export class PeerRequests {
   constructor(node: DataNode, router: Router) {
     this.#node = node;
     this.#router = router;
-    this.#waiting = new WaitingPeers(node, (to, answered) => endWait(node, to, noWait, answered));
+    this.#waiting = new WaitingPeers(node, (to, onReply) => endWait(node, to, noWait, onReply));
     for (const format of forwardFormats) this.#serve(format);
-    this.#serveEnds();
+    this.#serveCancellations();
   }
 
   #serve({ method, question, answer }: ForwardFormat): void {
@@ -83,7 +83,7 @@ export class PeerRequests {
   }
 
   /** Cancels blocked requests whose callers have disconnected from other nodes. */
-  #serveEnds(): void {
+  #serveCancellations(): void {
     this.#node.calls.serve("end-wait", ({ payload, reply }) => {
       const { shard, ...identity } = endedWait.decode(payload);
       this.#node.shard(shard)?.endWait(identity);
@@ -99,10 +99,10 @@ export function endForwardedWait(node: DataNode, { context, shard, to }: Forward
   endWait(node, to, endedWait.encode({ shard, ...request.identity }));
 }
 
-function endWait(node: DataNode, to: NodeId, payload: Uint8Array, answered?: () => void): void {
+function endWait(node: DataNode, to: NodeId, payload: Uint8Array, onReply?: () => void): void {
   const deadline = after(node.clock.now(), node.state.settings.leaseMs);
   const call = { to, method: "end-wait", payload, deadline, decode: () => undefined } as const;
   node.calls.call(call, ({ kind }) => {
-    if (kind === "answered") answered?.();
+    if (kind === "answered") onReply?.();
   });
 }

@@ -24,10 +24,11 @@ export class ReadYourWrites extends SlotSequences {
   }
 
   /** Records a reply's sequence. Reads are recorded only in session mode. */
-  answered(request: DataRequest, reply: DataReply): void {
+  recordReply(request: DataRequest, reply: DataReply): void {
     if (!("key" in request) || request.key === undefined || !("fence" in reply)) return;
-    const isSeen = !isRead(request) || (isReplicaRead(request) && request.readMode === "session");
-    if (!isSeen) return;
+    const isTracked =
+      !isRead(request) || (isReplicaRead(request) && request.readMode === "session");
+    if (!isTracked) return;
     this.note(slotOf(request.key), reply.fence.sequence);
   }
 
@@ -35,7 +36,7 @@ export class ReadYourWrites extends SlotSequences {
    * Applies the namespace's read mode to a read that specifies none.
    * @param shard the slots of the request's shard
    */
-  inModeOf(
+  withReadMode(
     namespace: NamespaceRecord | undefined,
     request: DataRequest,
     shard?: SlotRange,
@@ -44,7 +45,7 @@ export class ReadYourWrites extends SlotSequences {
     const readMode = request.readMode ?? (namespace && readModeOf(namespace)) ?? "linearizable";
     if (readMode === "linearizable") return request;
     // ⚑ no-connection-reads-its-past
-    const atLeast = request.atLeast || this.#before(request, shard);
+    const atLeast = request.atLeast || this.#minSequence(request, shard);
     if (request.readMode !== undefined || namespace === undefined) return { ...request, atLeast };
     const { maxStalenessMs } = namespace.config;
     return { ...request, readMode, atLeast, ...(readMode === "bounded" ? { maxStalenessMs } : {}) };
@@ -58,7 +59,7 @@ export class ReadYourWrites extends SlotSequences {
   }
 
   /** Adds the sequences of a token. A malformed token is ignored. */
-  remember(token: Uint8Array): void {
+  mergeToken(token: Uint8Array): void {
     const reader = new Reader(token);
     try {
       while (reader.remaining > 0) {
@@ -72,7 +73,7 @@ export class ReadYourWrites extends SlotSequences {
     }
   }
 
-  #before(request: ReplicaRead, shard: SlotRange | undefined): Sequence {
+  #minSequence(request: ReplicaRead, shard: SlotRange | undefined): Sequence {
     if (request.kind !== "scan") return this.of(slotOf(request.key));
     return this.of(shard?.lo ?? request.slot, shard?.hi);
   }

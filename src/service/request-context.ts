@@ -89,7 +89,7 @@ export type Forward = {
   readonly to: NodeId;
   readonly requestedAt: Instant;
   /** The wall-clock request time. Set only for reads whose response may be cached. */
-  readonly askedWall: number | undefined;
+  readonly sentWall: number | undefined;
 };
 
 export type RequestContext = {
@@ -111,7 +111,7 @@ export type RequestContext = {
   /** The request's index among the running forwards; −1 if it is not being forwarded. */
   forwardAt: number;
   /** Whether a replica on another node in this region has been tried. */
-  hasAskedNearby: boolean;
+  triedNearby: boolean;
   /** Whether this node has synced with the Raft leader after an unknown namespace error. */
   isCurrent: boolean;
   /** Whether its deadlines were extended for a long operation. */
@@ -143,7 +143,7 @@ export function requestContextOf(
     lastError: undefined,
     forwarded: undefined,
     forwardAt: -1,
-    hasAskedNearby: false,
+    triedNearby: false,
     isCurrent: false,
     isLong: false,
     done: false,

@@ -13,6 +13,6 @@ export function shardOf(map: ShardMap, request: DataRequest): Shard | undefined 
 
 function slotOfRequest(request: DataRequest): Slot {
   if (request.kind === "invalidate") return slot(request.slots.lo);
-  const isOfSlot = request.kind === "scan" || request.kind === "refused";
-  return isOfSlot ? request.slot : slotOf(request.key);
+  const hasSlot = request.kind === "scan" || request.kind === "refused";
+  return hasSlot ? request.slot : slotOf(request.key);
 }

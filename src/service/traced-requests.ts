@@ -38,8 +38,8 @@ export class TracedRequests {
     const now = this.#clock.now();
     const tookMs = Math.round((now - begun) * 1000) / 1000;
     const fields = { ...traceFields(trace), ...about, tookMs, error: error?.code };
-    const isWorthIt = error !== undefined || tookMs >= slowMs;
-    if (isWorthIt && this.#lines.available(now) > 0) {
+    const isNotable = error !== undefined || tookMs >= slowMs;
+    if (isNotable && this.#lines.available(now) > 0) {
       this.#lines.take(now);
       this.#logger.info("traced request", fields);
     } else this.#logger.debug("traced request", fields);

@@ -16,8 +16,8 @@ export class WaitingPeers {
   readonly #node: DataNode;
   readonly #peers = new Map<NodeId, Peer>();
 
-  /** @param probe sends a no-op request, and calls `answered` on a response */
-  constructor(node: DataNode, probe: (to: NodeId, answered: () => void) => void) {
+  /** @param probe sends a no-op request, and calls `onReply` on a response */
+  constructor(node: DataNode, probe: (to: NodeId, onReply: () => void) => void) {
     this.#node = node;
     node.onTick((now) => {
       const intervalMs = node.state.settings.leaseMs / probesPerLease;

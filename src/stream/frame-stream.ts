@@ -31,10 +31,10 @@ export type FrameStream = {
   listen(listener: FrameListener): void;
   /**
    * Sends a frame, in order. The caller must bound its unsent data.
-   * @param taken called in a later callback, once the frame's bytes may be reused; perhaps never if
-   * the stream ends
+   * @param onWritten called in a later callback, once the frame's bytes may be reused; perhaps
+   * never if the stream ends
    */
-  write(frame: Buffer, taken: () => void): void;
+  write(frame: Buffer, onWritten: () => void): void;
   /** Stops delivering frames until `resume`, which applies backpressure to the sender. */
   pause(): void;
   resume(): void;

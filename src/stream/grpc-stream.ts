@@ -18,7 +18,7 @@ import type { CloseStatus, FrameStream } from "./frame-stream.js";
 /** The trailer with the encoded cache.v1.Error. */
 const errorTrailer = "holdfast-error-bin";
 
-const asIs = (bytes: Buffer): Buffer => bytes;
+const identity = (bytes: Buffer): Buffer => bytes;
 
 /** Returns a variant of the method whose messages gRPC passes as raw bytes. */
 export function withFrames<Request, Reply>(
@@ -26,10 +26,10 @@ export function withFrames<Request, Reply>(
 ): MethodDefinition<Buffer, Buffer> {
   return {
     ...method,
-    requestSerialize: asIs,
-    requestDeserialize: asIs,
-    responseSerialize: asIs,
-    responseDeserialize: asIs,
+    requestSerialize: identity,
+    requestDeserialize: identity,
+    responseSerialize: identity,
+    responseDeserialize: identity,
   };
 }
 
@@ -42,7 +42,7 @@ export function channelCredentials(tls: DialSecurity | undefined): ChannelCreden
 
 /** Opens a stream as a call of the method at `path`. */
 export function openCall(client: Pick<Client, "makeBidiStreamRequest">, path: string): FrameStream {
-  const call = client.makeBidiStreamRequest(path, asIs, asIs);
+  const call = client.makeBidiStreamRequest(path, identity, identity);
   return {
     listen: (listener) => {
       const close = once((closeStatus) => listener.closed(closeStatus));
@@ -50,7 +50,7 @@ export function openCall(client: Pick<Client, "makeBidiStreamRequest">, path: st
       call.on("error", (error: ServiceError) => close(closeStatusOf(error)));
       call.on("end", () => close({ code: status.OK, details: "" }));
     },
-    write: (frame, taken) => void call.write(frame, taken),
+    write: (frame, done) => void call.write(frame, done),
     pause: () => void call.pause(),
     resume: () => void call.resume(),
     end: () => call.cancel(),
@@ -69,7 +69,7 @@ export function acceptCall(call: ServerDuplexStream<Buffer, Buffer>): FrameStrea
       call.on("cancelled", cancelled);
       call.on("close", cancelled);
     },
-    write: (frame, taken) => void call.write(frame, taken),
+    write: (frame, done) => void call.write(frame, done),
     pause: () => void call.pause(),
     resume: () => void call.resume(),
     end: (closeStatus) => {

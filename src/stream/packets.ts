@@ -28,7 +28,7 @@ const noBuffer = Buffer.alloc(0);
 export class PacketReader {
   /** The longest payload that is accepted. */
   payloadBytesMax: number;
-  readonly #take: (type: number, payload: Buffer) => void;
+  readonly #onPacket: (type: number, payload: Buffer) => void;
   readonly #bufferPool: Buffer[] | undefined;
   /** How much of the preface has arrived. */
   #prefaceBytes = 0;
@@ -38,17 +38,17 @@ export class PacketReader {
   #neededBytes = 0;
 
   /**
-   * @param take receives a payload that is valid only during the call
+   * @param onPacket receives a payload that is valid only during the call
    * @param bufferPool a buffer pool shared by readers; by default nothing is reused
    */
   constructor(
     payloadBytesMax: number,
-    take: (type: number, payload: Buffer) => void,
+    onPacket: (type: number, payload: Buffer) => void,
     bufferPool?: Buffer[],
   ) {
     this.#bufferPool = bufferPool;
     this.payloadBytesMax = payloadBytesMax;
-    this.#take = take;
+    this.#onPacket = onPacket;
   }
 
   /** Delivers all packets that these bytes complete. Returns the protocol error, if any. */
@@ -61,7 +61,7 @@ export class PacketReader {
       if (this.#retainedBytes === 0 && !this.#measure(chunk, at, length)) return "too-large";
       const end = Math.min(length, at + this.#neededBytes - this.#retainedBytes);
       if (end - at === this.#neededBytes) this.#deliver(chunk, at);
-      else if (!this.#keep(chunk, at, end)) return "too-large";
+      else if (!this.#append(chunk, at, end)) return "too-large";
       at = end;
     }
     return undefined;
@@ -75,25 +75,28 @@ export class PacketReader {
   }
 
   #deliver(bytes: Buffer, start: number): void {
-    this.#take(bytes[start] ?? 0, bytes.subarray(start + headerBytes, start + this.#neededBytes));
+    this.#onPacket(
+      bytes[start] ?? 0,
+      bytes.subarray(start + headerBytes, start + this.#neededBytes),
+    );
   }
 
   /** Buffers part of a packet, and delivers it once complete. Returns false if it is too large. */
-  #keep(chunk: Buffer, start: number, end: number): boolean {
+  #append(chunk: Buffer, start: number, end: number): boolean {
     const retained = this.#retainedBytes + end - start;
     if (retained > this.#buffer.length) this.#grow(retained);
-    const room = this.#buffer;
-    chunk.copy(room, this.#retainedBytes, start, end);
+    const buffer = this.#buffer;
+    chunk.copy(buffer, this.#retainedBytes, start, end);
     this.#retainedBytes = retained;
-    if (!this.#measure(room, 0, retained)) return false;
+    if (!this.#measure(buffer, 0, retained)) return false;
     if (retained < this.#neededBytes) return true;
     this.#buffer = noBuffer;
     this.#retainedBytes = 0;
-    this.#deliver(room, 0);
-    const isReused = room.length >= reusedBytes.least && room.length <= reusedBytes.most;
+    this.#deliver(buffer, 0);
+    const isReused = buffer.length >= reusedBytes.least && buffer.length <= reusedBytes.most;
     if (isReused && (this.#bufferPool?.length ?? 0) < pooledBuffersMax)
-      this.#bufferPool?.push(room);
-    if (this.#bufferPool !== undefined) releaseLargeBuffer(room.buffer);
+      this.#bufferPool?.push(buffer);
+    if (this.#bufferPool !== undefined) releaseLargeBuffer(buffer.buffer);
     return true;
   }
 
@@ -111,8 +114,8 @@ export class PacketReader {
   /** Rounds a pooled buffer up, so that it also fits a slightly longer packet. */
   #capacityFor(bytes: number): number {
     const needed = this.#neededBytes;
-    const whole = needed > reusedBytes.most ? needed : 2 ** Math.ceil(Math.log2(needed));
-    return Math.min(4 * bytes, whole);
+    const rounded = needed > reusedBytes.most ? needed : 2 ** Math.ceil(Math.log2(needed));
+    return Math.min(4 * bytes, rounded);
   }
 }
 

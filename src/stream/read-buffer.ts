@@ -11,7 +11,7 @@ export const isNode = !("bun" in process.versions || "deno" in process.versions)
 /** Node.js's internal connection handle. Windows has no descriptors for sockets. */
 export type HandleOwner = { _handle?: { readonly fd?: number } | null };
 
-const arrived = Buffer.allocUnsafeSlow(256 * 1024);
+const readBuffer = Buffer.allocUnsafeSlow(256 * 1024);
 
 /** Opens a connection that reads into a shared buffer. */
 export function connectWithSharedBuffer(
@@ -36,11 +36,11 @@ export function connectCopying(
 ): Socket {
   if (!isNode) return net.connect(target, connected);
   const callback = (length: number): boolean => {
-    socket.emit("data", Buffer.from(arrived.subarray(0, length)));
+    socket.emit("data", Buffer.from(readBuffer.subarray(0, length)));
     return true;
   };
   const socket: Socket = net.connect(
-    { ...target, onread: { buffer: arrived, callback } },
+    { ...target, onread: { buffer: readBuffer, callback } },
     connected,
   );
   return socket;
@@ -67,8 +67,8 @@ export function takeOver(accepted: Socket, allowHalfOpen = false): Socket | unde
 
 function sharedBufferOptions(socket: () => Socket): OnReadOpts {
   const callback = (length: number): boolean => {
-    socket().emit(borrowedEvent, arrived, length);
+    socket().emit(borrowedEvent, readBuffer, length);
     return true;
   };
-  return { buffer: arrived, callback };
+  return { buffer: readBuffer, callback };
 }

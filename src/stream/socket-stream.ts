@@ -47,7 +47,7 @@ const copiedBytesMax = 16 * 1024;
 
 /** A node's buffers for assembling packets. */
 const bufferPool: Buffer[] = [];
-const nothing = Buffer.alloc(0);
+const emptyPayload = Buffer.alloc(0);
 /** The header of the packet being sent. */
 const header = Buffer.alloc(headerBytes);
 
@@ -76,7 +76,7 @@ export class SocketStream implements FrameStream {
   #silentTicks = 0;
   #ticksSinceWrite = 0;
   /** The bytes that the kernel had accepted as of the last tick. */
-  #takenBytes = 0;
+  #sentBytes = 0;
   /** Bytes that bypassed the socket. */
   #directBytes = 0;
 
@@ -89,12 +89,12 @@ export class SocketStream implements FrameStream {
     this.#direct = direct;
     this.#socket = socket;
     this.#timeouts = timeouts;
-    const take = (type: number, payload: Buffer): void => this.#take(type, payload);
+    const onPacket = (type: number, payload: Buffer): void => this.#onPacket(type, payload);
     // Clients do not pool buffers: an application's codec might retain part of a frame and later
     // see other data.
     this.#reader = new PacketReader(
       frameBytesMax,
-      take,
+      onPacket,
       direct === undefined ? undefined : bufferPool,
     );
     socket.on("data", (chunk: Buffer) => this.#read(chunk, chunk.length));
@@ -107,7 +107,7 @@ export class SocketStream implements FrameStream {
     });
     socket.resume();
     socket.write(preface);
-    this.#planTick();
+    this.#scheduleTick();
   }
 
   /** Sets the maximum accepted frame size. */
@@ -119,8 +119,8 @@ export class SocketStream implements FrameStream {
     this.#listener = listener;
   }
 
-  write(frame: Buffer, taken: () => void): void {
-    if (this.#closeStatus === undefined) this.#send(packetType.frame, frame, taken);
+  write(frame: Buffer, onWritten: () => void): void {
+    if (this.#closeStatus === undefined) this.#send(packetType.frame, frame, onWritten);
   }
 
   pause(): void {
@@ -151,14 +151,14 @@ export class SocketStream implements FrameStream {
     this.#socket.destroy();
   }
 
-  #send(type: number, payload: Buffer, taken?: () => void): void {
+  #send(type: number, payload: Buffer, onWritten?: () => void): void {
     const socket = this.#socket;
     writeHeader(header, type, payload.length);
     this.#ticksSinceWrite = 0;
     const sent = this.#direct?.(socket, payload.length > 0 ? [header, payload] : [header]) ?? 0;
     this.#directBytes += sent;
     if (sent === headerBytes + payload.length) {
-      if (taken !== undefined) process.nextTick(taken);
+      if (onWritten !== undefined) process.nextTick(onWritten);
       return;
     }
     const isIdle = isNode && this.#direct === undefined && socket.writableLength === 0;
@@ -166,18 +166,18 @@ export class SocketStream implements FrameStream {
       this.#packet ??= Buffer.allocUnsafeSlow(headerBytes + copiedBytesMax);
       writeHeader(this.#packet, type, payload.length);
       this.#packet.set(payload, headerBytes);
-      socket.write(this.#packet.subarray(0, headerBytes + payload.length), taken);
+      socket.write(this.#packet.subarray(0, headerBytes + payload.length), onWritten);
       return;
     }
     const rest = payload.subarray(Math.max(0, sent - headerBytes));
     const head = header.subarray(sent);
     if (rest.length <= copiedBytesMax) {
-      socket.write(Buffer.concat([head, rest]), taken);
+      socket.write(Buffer.concat([head, rest]), onWritten);
       return;
     }
     socket.cork();
     socket.write(Buffer.from(head));
-    socket.write(rest, taken);
+    socket.write(rest, onWritten);
     socket.uncork();
   }
 
@@ -203,7 +203,7 @@ export class SocketStream implements FrameStream {
     if (this.#heldBytes > heldBytesMax) this.#socket.pause();
   }
 
-  #take(type: number, payload: Buffer): void {
+  #onPacket(type: number, payload: Buffer): void {
     if (this.#closeStatus !== undefined) return;
     if (type === packetType.frame) {
       if (this.#isPaused || this.#held.length > 0) this.#held.push(Buffer.from(payload));
@@ -231,14 +231,14 @@ export class SocketStream implements FrameStream {
 
   /** Sends a ping or pong, unless data is already queued, which proves liveness just as well. */
   #signal(type: number): void {
-    if (this.#socket.writableLength === 0) this.#send(type, nothing);
+    if (this.#socket.writableLength === 0) this.#send(type, emptyPayload);
   }
 
   /** All streams of a process tick at the same moments, so that it wakes once for them. */
-  #planTick(): void {
+  #scheduleTick(): void {
     const waitMs = tickMs - (performance.now() % tickMs);
     const tick = (): void => {
-      this.#planTick();
+      this.#scheduleTick();
       this.#tick();
     };
     // A timer may fire slightly early, which must not cause a duplicate tick.
@@ -257,9 +257,9 @@ export class SocketStream implements FrameStream {
     // A paused side receives nothing, so it checks whether its own writes are being accepted.
     const isBlocked = socket.isPaused();
     if (isBlocked) {
-      const takenBytes = this.#directBytes + socket.bytesWritten - socket.writableLength;
-      if (takenBytes !== this.#takenBytes) this.#silentTicks = 0;
-      this.#takenBytes = takenBytes;
+      const sentBytes = this.#directBytes + socket.bytesWritten - socket.writableLength;
+      if (sentBytes !== this.#sentBytes) this.#silentTicks = 0;
+      this.#sentBytes = sentBytes;
     }
     const { pingTicks, silentTicksMax } = this.#timeouts;
     const ticksMax = isBlocked

@@ -48,22 +48,22 @@ export function certificatesIn({ text, source }: PemText): readonly X509Certific
 export function keyPairIn(cert: PemText, key: PemText): KeyPair {
   const certificates = certificatesIn(cert);
   const privateKey = privateKeyIn(key);
-  const own = certificates.find((one) => one.checkPrivateKey(privateKey));
-  if (own === undefined) {
+  const leaf = certificates.find((one) => one.checkPrivateKey(privateKey));
+  if (leaf === undefined) {
     throw new PemError(
       `the private key in ${key.source} does not match the certificate in ${cert.source}`,
     );
   }
-  return { chain: chainFrom(own, certificates), key: privateKey };
+  return { chain: chainFrom(leaf, certificates), key: privateKey };
 }
 
 /**
  * Builds the chain from a leaf certificate towards its root, as far as issuers are available.
  * @param candidates in any order
  */
-export function chainFrom(own: X509Certificate, candidates: readonly X509Certificate[]): Chain {
-  const chain: [X509Certificate, ...X509Certificate[]] = [own];
-  for (let last = own; chain.length < chainMax; ) {
+export function chainFrom(leaf: X509Certificate, candidates: readonly X509Certificate[]): Chain {
+  const chain: [X509Certificate, ...X509Certificate[]] = [leaf];
+  for (let last = leaf; chain.length < chainMax; ) {
     if (isSignedBy(last, last)) break;
     const next = candidates.find((one) => isSignedBy(last, one));
     if (next === undefined) break;

@@ -13,7 +13,7 @@ const shortMax = 127;
 /** The longest byte array that is copied with a loop. */
 const loopedMax = 24;
 
-const firstBytes = 4096;
+const initialBytes = 4096;
 /** The maximum capacity retained between frames. */
 const retainedBytesMax = 256 * 1024;
 
@@ -69,7 +69,7 @@ export class FrameWriter {
   #length = 0;
 
   /** @param capacity the initial size in bytes; it doubles as needed */
-  constructor(capacity = firstBytes) {
+  constructor(capacity = initialBytes) {
     this.#bytes = Buffer.allocUnsafeSlow(capacity);
     this.#view = viewOf(this.#bytes);
   }
@@ -88,7 +88,7 @@ export class FrameWriter {
    * directly, then calls {@link extendTo}.
    */
   reserve(count: number): DataView {
-    this.#room(count);
+    this.#ensure(count);
     return this.#view;
   }
 
@@ -101,7 +101,7 @@ export class FrameWriter {
     this.#length = 0;
     if (this.#bytes.length <= retainedBytesMax) return;
     releaseLargeBuffer(this.#bytes.buffer);
-    this.#bytes = Buffer.allocUnsafeSlow(firstBytes);
+    this.#bytes = Buffer.allocUnsafeSlow(initialBytes);
     this.#view = viewOf(this.#bytes);
   }
 
@@ -112,14 +112,14 @@ export class FrameWriter {
 
   /** Writes a key (field number · 8 + wire type, below 128) and a non-negative safe integer. */
   uint(key: number, value: number): void {
-    this.#room(1 + varintBytesMax);
+    this.#ensure(1 + varintBytesMax);
     this.#view.setUint8(this.#length, key);
     this.#length = putVarint(this.#view, this.#length + 1, value);
   }
 
   /** Writes an unsigned field whose number is 16 or more, so that its key takes several bytes. */
   wideKeyUint(field: number, value: number): void {
-    this.#room(2 * varintBytesMax);
+    this.#ensure(2 * varintBytesMax);
     this.#varint(field * 8);
     this.#varint(value);
   }
@@ -127,7 +127,7 @@ export class FrameWriter {
   /** Writes a length-delimited field. */
   bytes(key: number, value: Uint8Array): void {
     const { length } = value;
-    this.#room(1 + varintBytesMax + length);
+    this.#ensure(1 + varintBytesMax + length);
     const to = this.#bytes;
     to[this.#length++] = key;
     this.#varint(length);
@@ -139,7 +139,7 @@ export class FrameWriter {
 
   /** Like {@link bytes}, for `length` bytes of `from` from `start` on. */
   range(key: number, from: DataView, start: number, length: number): void {
-    this.#room(1 + varintBytesMax + length);
+    this.#ensure(1 + varintBytesMax + length);
     this.#bytes[this.#length++] = key;
     this.#varint(length);
     copyRange(this.#view, this.#length, from, start, length);
@@ -148,7 +148,7 @@ export class FrameWriter {
 
   /** Appends pre-encoded fields. */
   raw(fields: Uint8Array): void {
-    this.#room(fields.length);
+    this.#ensure(fields.length);
     this.#bytes.set(fields, this.#length);
     this.#length += fields.length;
   }
@@ -156,7 +156,7 @@ export class FrameWriter {
   /** Writes a UTF-8 string field. */
   text(key: number, value: string): void {
     const { length } = value;
-    this.#room(1 + varintBytesMax + 3 * length);
+    this.#ensure(1 + varintBytesMax + 3 * length);
     const to = this.#bytes;
     const start = this.#length;
     if (length <= shortMax) {
@@ -184,7 +184,7 @@ export class FrameWriter {
    * @param expected the approximate size; a good guess avoids moving the bytes
    */
   begin(key: number, expected: number): number {
-    this.#room(1 + varintBytesMax);
+    this.#ensure(1 + varintBytesMax);
     this.#bytes[this.#length++] = key;
     const start = this.#length;
     this.#length += varintLength(expected);
@@ -202,7 +202,7 @@ export class FrameWriter {
     const length = this.#length - start - guessed;
     const needed = varintLength(length);
     if (needed !== guessed) {
-      this.#room(needed);
+      this.#ensure(needed);
       this.#bytes.copyWithin(start + needed, start + guessed, this.#length);
     }
     this.#length = start;
@@ -214,7 +214,7 @@ export class FrameWriter {
     this.#length = putVarint(this.#view, this.#length, value);
   }
 
-  #room(count: number): void {
+  #ensure(count: number): void {
     const needed = this.#length + count;
     if (needed > this.#bytes.length) this.#grow(needed);
   }

@@ -18,31 +18,31 @@ import {
   users,
 } from "./drizzle-queries.js";
 import { neonOn } from "./neon-client.js";
-import { QueryScene } from "./query/query-fixture.js";
+import { QueryFixture } from "./query/query-fixture.js";
 
 const isMissing = postgresPrograms() === undefined;
 if (isMissing) process.stderr.write(`skipped: cached queries of Drizzle; ${noPostgres}\n`);
 
 describe.skipIf(isMissing)("cached Drizzle queries", () => {
-  let scene: QueryScene;
+  let fixture: QueryFixture;
   let pool: pg.Pool;
   let db: Db;
   let direct: Db;
 
   beforeAll(async () => {
-    scene = await QueryScene.start(setup);
-    pool = new pg.Pool({ connectionString: scene.postgres.url, max: 4 });
-    db = holdfastCache(scene.cache, connected(pool), scene.options);
+    fixture = await QueryFixture.start(setup);
+    pool = new pg.Pool({ connectionString: fixture.postgres.url, max: 4 });
+    db = holdfastCache(fixture.cache, connected(pool), fixture.options);
     direct = connected(pool);
   });
   afterAll(async () => {
     await pool?.end();
-    await scene?.[Symbol.asyncDispose]();
+    await fixture?.[Symbol.asyncDispose]();
   });
 
   for (const [name, query] of Object.entries(queries)) {
     it(`returns the same result from cache and database: ${name}`, async () => {
-      await scene.sameFromCache(
+      await fixture.sameFromCache(
         async () => await query(db),
         async () => await query(direct),
       );
@@ -59,7 +59,7 @@ describe.skipIf(isMissing)("cached Drizzle queries", () => {
     const ids = async () => (await owners()).map(({ id }) => id).toSorted();
     await ids();
     expect(await ids()).toEqual([1, 3]);
-    await scene.postgres.sql("INSERT INTO posts VALUES (4, 'four', 2)");
+    await fixture.postgres.sql("INSERT INTO posts VALUES (4, 'four', 2)");
     await eventually(async () => expect(await ids()).toEqual([1, 2, 3]));
   });
 
@@ -73,7 +73,7 @@ describe.skipIf(isMissing)("cached Drizzle queries", () => {
       expect(await ownPosts(db)).toEqual([{ content }]);
     }
     await eventually(async () =>
-      expect(await scene.outcomes(() => ownPosts(db).execute())).toEqual(["hit"]),
+      expect(await fixture.outcomes(() => ownPosts(db).execute())).toEqual(["hit"]),
     );
     await db.transaction(async (tx) => {
       await tx.update(posts).set({ content: "inside" }).where(eq(posts.id, 3));
@@ -87,18 +87,18 @@ describe.skipIf(isMissing)("cached Drizzle queries", () => {
     [
       "an option that was created before an await",
       async () => {
-        const cache = holdfastCache(scene.cache, scene.options);
+        const cache = holdfastCache(fixture.cache, fixture.options);
         await pool.query("SELECT 1");
         return drizzle(pool, { cache });
       },
     ],
-    ["Neon over HTTP", async () => holdfastCache(scene.cache, neonOn(pool), scene.options)],
+    ["Neon over HTTP", async () => holdfastCache(fixture.cache, neonOn(pool), fixture.options)],
   ])("caches and invalidates with %s", async (content, open) => {
     const other = await open();
     const read = async () =>
       await other.select({ content: posts.content }).from(posts).where(eq(posts.id, 2));
     await read();
-    expect(await scene.outcomes(read)).toEqual(["hit"]);
+    expect(await fixture.outcomes(read)).toEqual(["hit"]);
     const write = other.update(posts).set({ content }).where(eq(posts.id, 2));
     await ("batch" in other ? other.batch([write]) : write);
     expect(await read()).toEqual([{ content }]);
@@ -115,7 +115,7 @@ describe.skipIf(isMissing)("cached Drizzle queries", () => {
     onTestFinished(() => pg.types.setTypeParser(INT2, before));
     pg.types.setTypeParser(INT2, (text) => new Set([text]));
     for (const read of reads) {
-      expect(await scene.outcomes(() => read(db))).toEqual(["hit"]);
+      expect(await fixture.outcomes(() => read(db))).toEqual(["hit"]);
       expect(await read(db)).toStrictEqual(await read(direct));
     }
   });
@@ -123,7 +123,7 @@ describe.skipIf(isMissing)("cached Drizzle queries", () => {
   it("reports why a query is not cached", async () => {
     const cacheOutcome = async (query: () => PromiseLike<unknown>) => {
       await query();
-      return (await scene.outcomes(async () => await query())).join();
+      return (await fixture.outcomes(async () => await query())).join();
     };
     expect(await cacheOutcome(() => db.select({ at: sql`now()` }).from(users))).toContain(
       "it calls now",
@@ -136,10 +136,10 @@ describe.skipIf(isMissing)("cached Drizzle queries", () => {
   });
 
   it("accepts per-query options and preserves result types", async () => {
-    const raw = () => cached(scene.cache, db.select().from(names), { tables: ["users"] });
-    await eventually(async () => expect(await scene.outcomes(raw)).toEqual(["hit"]));
-    const fresh = () => cached(scene.cache, db.query.users.findFirst(), { fresh: true });
-    expect(await scene.outcomes(fresh)).toEqual(["database: the option fresh is set"]);
+    const raw = () => cached(fixture.cache, db.select().from(names), { tables: ["users"] });
+    await eventually(async () => expect(await fixture.outcomes(raw)).toEqual(["hit"]));
+    const fresh = () => cached(fixture.cache, db.query.users.findFirst(), { fresh: true });
+    expect(await fixture.outcomes(fresh)).toEqual(["database: the option fresh is set"]);
     const [dan] = await db
       .select()
       .from(users)
@@ -148,17 +148,17 @@ describe.skipIf(isMissing)("cached Drizzle queries", () => {
   });
 
   it("stops caching after a connection's settings have changed", async () => {
-    const other = holdfastCache(scene.cache, connected(pool), scene.options);
+    const other = holdfastCache(fixture.cache, connected(pool), fixture.options);
     await other.select().from(groups);
     await other.execute(sql`SET search_path TO public`);
-    const [outcome] = await scene.outcomes(async () => await other.select().from(groups));
+    const [outcome] = await fixture.outcomes(async () => await other.select().from(groups));
     expect(outcome).toContain("SET search_path");
   });
 
   it("rejects a single connection and a non-Drizzle object", () => {
     const client = new pg.Client();
-    expect(() => holdfastCache(scene.cache, drizzle(client))).toThrow("needs a Pool");
+    expect(() => holdfastCache(fixture.cache, drizzle(client))).toThrow("needs a Pool");
     const other = { _: 0, session: {} };
-    expect(() => holdfastCache(scene.cache, other)).toThrow("from `drizzle(pool)`");
+    expect(() => holdfastCache(fixture.cache, other)).toThrow("from `drizzle(pool)`");
   });
 });

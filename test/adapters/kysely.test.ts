@@ -10,31 +10,31 @@ import {
   kyselyQueries as queries,
   kyselyTables as schema,
 } from "./kysely-queries.js";
-import { QueryScene } from "./query/query-fixture.js";
+import { QueryFixture } from "./query/query-fixture.js";
 
 const isMissing = postgresPrograms() === undefined;
 if (isMissing) process.stderr.write(`skipped: cached queries of Kysely; ${noPostgres}\n`);
 
 describe.skipIf(isMissing)("cached Kysely queries", () => {
-  let scene: QueryScene;
+  let fixture: QueryFixture;
   let db: Kysely<Database>;
   let plain: Kysely<Database>;
-  const dialect = () => new PostgresDialect({ pool: poolOf(scene.postgres.url) });
+  const dialect = () => new PostgresDialect({ pool: poolOf(fixture.postgres.url) });
 
   beforeAll(async () => {
-    scene = await QueryScene.start(schema);
-    db = new Kysely({ dialect: holdfastCache(scene.cache, dialect(), scene.options) });
+    fixture = await QueryFixture.start(schema);
+    db = new Kysely({ dialect: holdfastCache(fixture.cache, dialect(), fixture.options) });
     plain = new Kysely({ dialect: dialect() });
   });
   afterAll(async () => {
     await db?.destroy();
     await plain?.destroy();
-    await scene?.[Symbol.asyncDispose]();
+    await fixture?.[Symbol.asyncDispose]();
   });
 
   for (const [name, query] of Object.entries(queries)) {
     it(`returns the same result from cache and database: ${name}`, async () => {
-      await scene.sameFromCache(
+      await fixture.sameFromCache(
         () => query(db).execute(),
         () => query(plain).execute(),
       );
@@ -54,11 +54,11 @@ describe.skipIf(isMissing)("cached Kysely queries", () => {
     const pets = () => db.selectFrom("pet").select("name").orderBy("id").execute();
     const all = async () => [await findOne(1), await findOne(3), await pets()];
     await all();
-    expect(await scene.outcomes(all)).toEqual(["hit", "hit", "hit"]);
-    await scene.change("UPDATE person SET first_name = 'Jen' WHERE id = 1");
+    expect(await fixture.outcomes(all)).toEqual(["hit", "hit", "hit"]);
+    await fixture.change("UPDATE person SET first_name = 'Jen' WHERE id = 1");
     await eventually(async () => expect(await findOne(1)).toMatchObject([{ first_name: "Jen" }]));
-    expect(await scene.outcomes(all)).toEqual(["hit", "hit", "hit"]);
-    await scene.postgres.sql("DELETE FROM person WHERE id = 2");
+    expect(await fixture.outcomes(all)).toEqual(["hit", "hit", "hit"]);
+    await fixture.postgres.sql("DELETE FROM person WHERE id = 2");
     await eventually(async () => expect(await pets()).toEqual([{ name: "Catto" }]));
   });
 
@@ -72,7 +72,7 @@ describe.skipIf(isMissing)("cached Kysely queries", () => {
       expect(await names(db).execute()).toEqual([{ name }]);
     }
     await eventually(async () => {
-      expect(await scene.outcomes(() => names(db).execute())).toEqual(["hit"]);
+      expect(await fixture.outcomes(() => names(db).execute())).toEqual(["hit"]);
     });
     await db.transaction().execute(async (transaction) => {
       await transaction.updateTable("pet").set({ name: "inside" }).execute();
@@ -85,7 +85,7 @@ describe.skipIf(isMissing)("cached Kysely queries", () => {
   it("reports why a query is not cached", async () => {
     const cacheOutcome = async (query: { execute(): Promise<unknown> }) => {
       await query.execute();
-      return (await scene.outcomes(() => query.execute())).join();
+      return (await fixture.outcomes(() => query.execute())).join();
     };
     const person = db.selectFrom("person");
     expect(await cacheOutcome(person.select(sql`now()`.as("at")))).toContain("it calls now");
@@ -102,38 +102,38 @@ describe.skipIf(isMissing)("cached Kysely queries", () => {
   it("accepts per-query options: tables, tags, TTL and fresh results", async () => {
     const raw = db.selectFrom("names").selectAll();
     const withTables = () =>
-      cached(scene.cache, raw, { tables: ["person"], tags: ["mine"], ttl: "1h" });
+      cached(fixture.cache, raw, { tables: ["person"], tags: ["mine"], ttl: "1h" });
     await withTables();
-    expect(await scene.outcomes(withTables)).toEqual(["hit"]);
-    expect(scene.explanations[0]?.tags).toContain("mine");
-    const fresh = () => cached(scene.cache, raw, { tables: ["person"], fresh: true });
-    expect(await scene.outcomes(fresh)).toEqual(["database: the option fresh is set"]);
-    await scene.cache.invalidateTags(["mine"]);
-    expect(await scene.outcomes(withTables)).toEqual(["miss"]);
+    expect(await fixture.outcomes(withTables)).toEqual(["hit"]);
+    expect(fixture.explanations[0]?.tags).toContain("mine");
+    const fresh = () => cached(fixture.cache, raw, { tables: ["person"], fresh: true });
+    expect(await fixture.outcomes(fresh)).toEqual(["database: the option fresh is set"]);
+    await fixture.cache.invalidateTags(["mine"]);
+    expect(await fixture.outcomes(withTables)).toEqual(["miss"]);
   });
 
   it("isolates results by tenant and search path", async () => {
     let tenant: string | undefined = "a";
     const scoped = new Kysely<Database>({
-      dialect: holdfastCache(scene.cache, dialect(), { ...scene.options, scope: () => tenant }),
+      dialect: holdfastCache(fixture.cache, dialect(), { ...fixture.options, scope: () => tenant }),
     });
     const secrets = () => scoped.selectFrom("secret").selectAll().execute();
     await secrets();
-    expect(await scene.outcomes(secrets)).toEqual(["hit"]);
+    expect(await fixture.outcomes(secrets)).toEqual(["hit"]);
     tenant = "b";
-    expect(await scene.outcomes(secrets)).toEqual(["miss"]);
+    expect(await fixture.outcomes(secrets)).toEqual(["miss"]);
     tenant = undefined;
-    expect((await scene.outcomes(secrets))[0]).toContain("set the option scope");
+    expect((await fixture.outcomes(secrets))[0]).toContain("set the option scope");
     await scoped.destroy();
-    await scene.postgres.sql(
+    await fixture.postgres.sql(
       "CREATE SCHEMA other; CREATE TABLE other.pet (id int PRIMARY KEY, name text)",
     );
     await eventually(async () => {
-      expect((await scene.board())?.tables["other.pet"]).toBeTypeOf("object");
+      expect((await fixture.board())?.tables["other.pet"]).toBeTypeOf("object");
     });
-    const pool = poolOf(`${scene.postgres.url}?options=-c%20search_path%3Dother`);
+    const pool = poolOf(`${fixture.postgres.url}?options=-c%20search_path%3Dother`);
     const other = new Kysely<Database>({
-      dialect: holdfastCache(scene.cache, new PostgresDialect({ pool }), scene.options),
+      dialect: holdfastCache(fixture.cache, new PostgresDialect({ pool }), fixture.options),
     });
     const pets = (from: Kysely<Database>) =>
       from.selectFrom("pet").select(["id", "name"]).execute();
@@ -149,7 +149,7 @@ describe.skipIf(isMissing)("cached Kysely queries", () => {
     const readWith = async (parse: (text: string) => unknown) => {
       const types = new pg.TypeOverrides();
       types.setTypeParser(pg.types.builtins.INET, parse);
-      const pool = new pg.Pool({ connectionString: scene.postgres.url, max: 1, types });
+      const pool = new pg.Pool({ connectionString: fixture.postgres.url, max: 1, types });
       pool.on("connect", (client) => {
         const query = client.query.bind(client) as (...args: unknown[]) => unknown;
         Reflect.set(client, "query", async (...args: unknown[]) => query(...(await args)));
@@ -159,8 +159,8 @@ describe.skipIf(isMissing)("cached Kysely queries", () => {
         log: ({ level }) => void levels.add(level),
       });
       const query = own.selectFrom("person").select(sql`'::1'::inet`.as("ip")).limit(1);
-      const read = () => cached(scene.cache, query, scene.options);
-      await eventually(async () => expect(await scene.outcomes(read)).toEqual(["hit"]));
+      const read = () => cached(fixture.cache, query, fixture.options);
+      await eventually(async () => expect(await fixture.outcomes(read)).toEqual(["hit"]));
       return await read();
     };
     expect(await readWith((text) => text.length)).toEqual([{ ip: 3 }]);
@@ -171,7 +171,7 @@ describe.skipIf(isMissing)("cached Kysely queries", () => {
   it("works with plugins that rename columns", async () => {
     const plugins = [new CamelCasePlugin()];
     const camel = new Kysely<{ person: { id: number; firstName: string } }>({
-      dialect: holdfastCache(scene.cache, dialect(), scene.options),
+      dialect: holdfastCache(fixture.cache, dialect(), fixture.options),
       plugins,
     });
     const same = new Kysely<{ person: { id: number; firstName: string } }>({
@@ -179,7 +179,7 @@ describe.skipIf(isMissing)("cached Kysely queries", () => {
       plugins,
     });
     const query = (from: typeof camel) => from.selectFrom("person").select(["id", "firstName"]);
-    await scene.sameFromCache(
+    await fixture.sameFromCache(
       () => query(camel).where("id", "=", 1).execute(),
       () => query(same).where("id", "=", 1).execute(),
     );

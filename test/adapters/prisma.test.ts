@@ -5,31 +5,33 @@ import { eventually } from "../eventually.js";
 import { noPostgres, postgresPrograms } from "../origin/own-postgres.js";
 import { newPrisma, type TestPrisma } from "./prisma-client.js";
 import { prismaQueries as queries, prismaTables as setup } from "./prisma-queries.js";
-import { QueryScene } from "./query/query-fixture.js";
+import { QueryFixture } from "./query/query-fixture.js";
 
 const isMissing = postgresPrograms() === undefined;
 if (isMissing) process.stderr.write(`skipped: cached queries of Prisma; ${noPostgres}\n`);
 
 describe.skipIf(isMissing)("cached Prisma queries", () => {
-  let scene: QueryScene;
+  let fixture: QueryFixture;
   let prisma: TestPrisma;
   let direct: TestPrisma;
 
   beforeAll(async () => {
-    scene = await QueryScene.start(setup);
-    direct = newPrisma(scene.postgres.url);
-    prisma = newPrisma(scene.postgres.url).$extends(holdfastCache(scene.cache, scene.options));
+    fixture = await QueryFixture.start(setup);
+    direct = newPrisma(fixture.postgres.url);
+    prisma = newPrisma(fixture.postgres.url).$extends(
+      holdfastCache(fixture.cache, fixture.options),
+    );
   });
   afterAll(async () => {
     await prisma?.$disconnect();
     await direct?.$disconnect();
-    await scene?.[Symbol.asyncDispose]();
+    await fixture?.[Symbol.asyncDispose]();
   });
 
   const orderBy = { id: "asc" };
   for (const [name, query] of Object.entries(queries)) {
     it(`returns the same result from cache and database: ${name}`, async () => {
-      await scene.sameFromCache(
+      await fixture.sameFromCache(
         async () => await query(prisma),
         async () => await query(direct),
       );
@@ -40,7 +42,7 @@ describe.skipIf(isMissing)("cached Prisma queries", () => {
     const tags = async () =>
       await prisma.post["findUnique"]?.({ where: { id: 2 }, include: { tags: true } });
     expect(await tags()).toMatchObject({ tags: [] });
-    await scene.postgres.sql(`INSERT INTO "_PostToTag" VALUES (2, 'b')`);
+    await fixture.postgres.sql(`INSERT INTO "_PostToTag" VALUES (2, 'b')`);
     await eventually(async () => expect(await tags()).toMatchObject({ tags: [{ name: "b" }] }));
   });
 
@@ -54,7 +56,7 @@ describe.skipIf(isMissing)("cached Prisma queries", () => {
       expect(await findOne(prisma)).toMatchObject({ title: `turn ${turn}` });
     }
     await eventually(async () => {
-      expect(await scene.outcomes(async () => await findOne(prisma))).toEqual(["hit"]);
+      expect(await fixture.outcomes(async () => await findOne(prisma))).toEqual(["hit"]);
     });
     await prisma.$transaction(async (tx) => {
       await update(tx, "inside");
@@ -68,9 +70,9 @@ describe.skipIf(isMissing)("cached Prisma queries", () => {
   it.each(["globally", "per query"])("hides a column that is omitted %s", async (how) => {
     const omit = { email: true };
     const [global, own] = how === "globally" ? [{ omit: { user: omit } }, {}] : [{}, { omit }];
-    const plain = newPrisma(scene.postgres.url, undefined, global);
+    const plain = newPrisma(fixture.postgres.url, undefined, global);
     onTestFinished(() => plain.$disconnect());
-    const base = plain.$extends(holdfastCache(scene.cache, scene.options));
+    const base = plain.$extends(holdfastCache(fixture.cache, fixture.options));
     const compute = ({ email }: { email: string }) => email.toUpperCase();
     const computed = { result: { user: { loud: { needs: { email: true }, compute } } } };
     const reads = [
@@ -81,7 +83,7 @@ describe.skipIf(isMissing)("cached Prisma queries", () => {
     for (const [at, read] of reads.entries()) {
       // Each of the clients is the first to load one of the results.
       for (const extension of at === 0 ? [computed, {}] : [{}, computed]) {
-        await scene.sameFromCache(
+        await fixture.sameFromCache(
           async () => textOf(await read(base.$extends(extension))),
           async () => textOf(await read(plain.$extends(extension))),
         );
@@ -90,8 +92,8 @@ describe.skipIf(isMissing)("cached Prisma queries", () => {
   });
 
   it("isolates clients that differ only in schema", async () => {
-    const other = newPrisma(scene.postgres.url, "other").$extends(
-      holdfastCache(scene.cache, scene.options),
+    const other = newPrisma(fixture.postgres.url, "other").$extends(
+      holdfastCache(fixture.cache, fixture.options),
     );
     const all = (from: TestPrisma) => from.user["findMany"]?.({ orderBy });
     await all(prisma);
@@ -105,11 +107,11 @@ describe.skipIf(isMissing)("cached Prisma queries", () => {
     const sql = "SELECT count(*) AS n FROM users";
     const raw = () => prisma.$queryRawUnsafe(sql);
     await raw();
-    expect((await scene.outcomes(raw)).join()).toContain("it is raw SQL: name its tables");
+    expect((await fixture.outcomes(raw)).join()).toContain("it is raw SQL: name its tables");
     const withTables = () =>
-      cached(scene.cache, prisma.$queryRawUnsafe(sql), { tables: ["users"] });
+      cached(fixture.cache, prisma.$queryRawUnsafe(sql), { tables: ["users"] });
     await withTables();
-    expect(await scene.outcomes(withTables)).toEqual(["hit"]);
+    expect(await fixture.outcomes(withTables)).toEqual(["hit"]);
     expect(await withTables()).toEqual([{ n: 3n }]);
   });
 });

@@ -39,7 +39,7 @@ const fields = fc.record({
   namespace: biased("default", ...lengths(limits.namespaceNameMax)),
 });
 type Fields = typeof fields extends fc.Arbitrary<infer T> ? T : never;
-type Apis = { readonly node: OneNode; readonly door: RedisNode };
+type Apis = { readonly node: OneNode; readonly second: RedisNode };
 /** Rejects when the API rejects the write. */
 type Write = (fields: Fields, apis: Apis) => Promise<unknown>;
 
@@ -120,10 +120,10 @@ function writesOf(redis: ReturnType<RedisNode["client"]>): Record<string, Write>
       const [[error] = []] = (await redis.multi().call(name, args).exec()) ?? [];
       if (error) throw error;
     },
-    HTTP: async (given, { door }) => {
+    HTTP: async (given, { second }) => {
       const headers = { authorization: "Bearer none" };
       const body = JSON.stringify(taggedSet(given));
-      const response = await fetch(door.url, { method: "POST", headers, body });
+      const response = await fetch(second.url, { method: "POST", headers, body });
       const text = await response.text();
       if (!response.ok) throw new Error(text);
     },
@@ -131,7 +131,7 @@ function writesOf(redis: ReturnType<RedisNode["client"]>): Record<string, Write>
 }
 
 /** Waits until both nodes have every shard, and makes the second the primary of half of them. */
-async function spread({ node, door }: Apis): Promise<void> {
+async function spread({ node, second }: Apis): Promise<void> {
   await using client = await connect({ endpoints: [node.address] });
   await eventually(async () => {
     const shards = await client.admin.shards();
@@ -139,7 +139,7 @@ async function spread({ node, door }: Apis): Promise<void> {
     for (const { record } of shards.filter((one) => one.record.id % 2 === 1)) {
       if (record.primary?.node !== "n2") await client.admin.failover({ shard: record.id });
     }
-    expect(door.running.node.servingShards().length).toBeGreaterThanOrEqual(4);
+    expect(second.running.node.servingShards().length).toBeGreaterThanOrEqual(4);
   });
   // Locks need these settings.
   const settings = { eviction: "none", write_concern: "insync", min_in_sync: "2" };
@@ -155,13 +155,13 @@ async function decodingFailures(url: string): Promise<string[]> {
 
 it("accepts only writes that replicas and the checkpoint reader can decode", async () => {
   await using node = await startOneNode();
-  await using door = await startRedisNode({ id: "n2", join: node.address });
-  await spread({ node, door });
-  const redis = door.client();
+  await using second = await startRedisNode({ id: "n2", join: node.address });
+  await spread({ node, second });
+  const redis = second.client();
   for (const [name, write] of Object.entries(writesOf(redis))) {
     const outcomes = new Set<string>();
     for (const given of fc.sample(fields, { seed: 20_261_227, numRuns: 60 })) {
-      const outcome = await write(given, { node, door }).then(() => "accepted", String);
+      const outcome = await write(given, { node, second }).then(() => "accepted", String);
       outcomes.add(outcome);
       expect(`${name}: ${outcome}`).not.toMatch(/INTERNAL|assert/i);
     }
@@ -171,7 +171,7 @@ it("accepts only writes that replicas and the checkpoint reader can decode", asy
   // A delete is acknowledged by the replica, which proves that it has read all earlier records of
   // the shard.
   await Promise.all(numbered(100).map((key) => redis.del(key)));
-  expect(await decodingFailures(door.url)).toEqual([]);
+  expect(await decodingFailures(second.url)).toEqual([]);
   expect(await decodingFailures(`http://${node.httpAddress}`)).toEqual([]);
   await node.running.seal(60_000);
   const { items, ...dropped } = await readCheckpoint(node.data);

@@ -1,6 +1,6 @@
 // Text files in the encodings in which editors, Windows and PowerShell save them.
 import { expect, it } from "vitest";
-import { savedText } from "../../src/base/saved-text.js";
+import { decodeTextFile } from "../../src/base/saved-text.js";
 
 const text = "zone: münchen\r\n";
 const marked = `\ufeff${text}`;
@@ -12,14 +12,14 @@ it.each([
   ["UTF-16 without a BOM", Buffer.from(text, "utf16le")],
   ["big-endian UTF-16", Buffer.from(marked, "utf16le").swap16()],
 ])("reads %s", (_, bytes) => {
-  expect(savedText(bytes)).toBe(text);
+  expect(decodeTextFile(bytes)).toBe(text);
 });
 
 it("does not mistake a single NUL byte for UTF-16", () => {
-  expect(savedText(Buffer.from("u\0" + "42"))).toBe("u\x0042");
+  expect(decodeTextFile(Buffer.from("u\0" + "42"))).toBe("u\x0042");
 });
 
 it("rejects other encodings without revealing the content", () => {
   const latin = Buffer.from(text, "latin1");
-  expect(() => savedText(latin)).toThrow("it is not in UTF-8; save it in that encoding");
+  expect(() => decodeTextFile(latin)).toThrow("it is not in UTF-8; save it in that encoding");
 });

@@ -69,9 +69,9 @@ describe("a record shape", () => {
   it("names an out-of-range field and rejects it when decoding", () => {
     expect(order.wrong?.(plain)).toBeUndefined();
     const tooMany = { ...plain, count: 11 };
-    const sentence = "count is 11; expected whole numbers from 1 to 10";
-    expect(order.wrong?.(tooMany)).toBe(sentence);
-    expect(list(order).wrong?.([plain, tooMany])).toBe(`[1] ${sentence}`);
+    const description = "count is 11; expected whole numbers from 1 to 10";
+    expect(order.wrong?.(tooMany)).toBe(description);
+    expect(list(order).wrong?.([plain, tooMany])).toBe(`[1] ${description}`);
     const sent = new Reader(bytesOf(tooMany, 2)).at(2);
     expect(() => order.read(sent)).toThrow(DecodeError);
     expect(() => order.read(new Reader(new Uint8Array([1, 99])))).toThrow("not a valid letter");

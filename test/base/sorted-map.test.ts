@@ -2,9 +2,9 @@
 import fc from "fast-check";
 import "../model/fixed-seed.js";
 import { describe, expect, it } from "vitest";
-import { ofPart, SortedMap } from "../../src/base/sorted-map.js";
+import { memoizeByPart, SortedMap } from "../../src/base/sorted-map.js";
 
-const step = fc.record({ key: fc.integer({ min: 0, max: 400 }), keeps: fc.boolean() });
+const step = fc.record({ key: fc.integer({ min: 0, max: 400 }), isInsert: fc.boolean() });
 
 function sorted<K, V>(map: ReadonlyMap<K, V>): [K, V][] {
   return [...map].sort(([a], [b]) => (a < b ? -1 : 1));
@@ -16,11 +16,11 @@ describe("a sorted map", () => {
       fc.property(fc.array(step, { minLength: 200, maxLength: 900 }), (steps) => {
         const native = new Map<number, number>();
         let map = SortedMap.of<number, number>([]);
-        for (const [at, { key, keeps }] of steps.entries()) {
+        for (const [at, { key, isInsert }] of steps.entries()) {
           const [before, entries] = [map, at % 50 === 0 ? [...map] : undefined];
-          if (keeps) native.set(key, at);
+          if (isInsert) native.set(key, at);
           else native.delete(key);
-          map = keeps ? map.with(key, at) : map.without(key);
+          map = isInsert ? map.with(key, at) : map.without(key);
           expect(map.get(key)).toBe(native.get(key));
           expect(map.size).toBe(native.size);
           if (entries !== undefined) expect([...before]).toEqual(entries);
@@ -54,7 +54,7 @@ describe("a sorted map", () => {
     (size) => {
       const map = SortedMap.of(Array.from({ length: size }, (_, at) => [at * 2, at] as const));
       let seen = 0;
-      const checkAt = ofPart(({ keys }) => {
+      const checkAt = memoizeByPart(({ keys }) => {
         seen += keys.length;
         return true;
       });

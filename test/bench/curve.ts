@@ -4,7 +4,7 @@
 import { parseArgs } from "node:util";
 import { sizeText, table } from "../../cli/output/table.js";
 import { curveScales } from "../../src/model/statistics/miss-curve.js";
-import { say } from "../support/command-line.js";
+import { log } from "../support/command-line.js";
 import { compare, replay, type Setting } from "../support/traces/compare-curve.js";
 import { ownPolicies } from "../support/traces/simulate.js";
 import { readTrace, type Trace } from "../support/traces/trace.js";
@@ -57,9 +57,9 @@ function costOf(trace: Trace, setting: Setting) {
     const { user, system } = process.cpuUsage(before);
     return (user + system) / trace.requests.length;
   };
-  const turns = [1, 2, 3].map(() => [timed(false), timed(true)] as const);
-  const plainUs = Math.min(...turns.map(([plain]) => plain));
-  const curveUs = Math.min(...turns.map(([, sampled]) => sampled)) - plainUs;
+  const runs = [1, 2, 3].map(() => [timed(false), timed(true)] as const);
+  const plainUs = Math.min(...runs.map(([plain]) => plain));
+  const curveUs = Math.min(...runs.map(([, sampled]) => sampled)) - plainUs;
   return { plainUs, curveUs, corePct: (curveUs * setting.rate) / 10_000 };
 }
 
@@ -77,7 +77,7 @@ async function run(options: ReturnType<typeof optionsOf>): Promise<number> {
   }
   const measured = <Result>(measure: (trace: Trace, setting: Setting) => Result) =>
     cases.map(({ trace, setting }) => {
-      say(`${trace.name}, ${setting.items}, ${setting.policy}, ${setting.rate} a second`);
+      log(`${trace.name}, ${setting.items}, ${setting.policy}, ${setting.rate} a second`);
       return { trace: trace.name, ...setting, ...measure(trace, setting) };
     });
   const show = (heads: readonly string[], rows: readonly (readonly (string | number)[])[]) => {
@@ -104,7 +104,7 @@ async function run(options: ReturnType<typeof optionsOf>): Promise<number> {
       setting.rate === options.rates[0] ? undefined : truth,
     );
     truth = comparison.real;
-    say(`  ${comparison.error.toFixed(2)} points`);
+    log(`  ${comparison.error.toFixed(2)} points`);
     return comparison;
   });
   const percent = (ratio = 0) => (100 * ratio).toFixed(1);

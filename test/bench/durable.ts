@@ -9,14 +9,14 @@ import { Redis } from "ioredis";
 import { table } from "../../cli/output/table.js";
 import { createQueueDatabase, queueDatabase } from "../queues/all-programs.js";
 import { BenchCluster } from "../support/cluster.js";
-import { type BenchOptions, type BenchResult, runBench, say } from "../support/command-line.js";
-import { holdfastVersion, processorUsOfThreads } from "../support/machine.js";
+import { type BenchOptions, type BenchResult, log, runBench } from "../support/command-line.js";
+import { holdfastVersion, processCpuUs } from "../support/machine.js";
 import { RedisProcess, redisVersion } from "../support/redis-server.js";
 import { quantile, rounded } from "../support/samples.js";
 
 const inFlight = 64;
 const payload = { text: "x".repeat(200) };
-type Figures = Record<string, number>;
+type Metrics = Record<string, number>;
 
 const connectionTo = (port: number) => ({ host: "127.0.0.1", port, db: queueDatabase });
 
@@ -29,7 +29,7 @@ async function cpuPerOperation(
   const connection = connectionTo(port);
   const queue = new Queue("cpu", { connection });
   const worker = new Worker("cpu", null, { connection, autorun: false });
-  const cpu = (): number => pids.reduce((sum, pid) => sum + processorUsOfThreads(pid), 0);
+  const cpu = (): number => pids.reduce((sum, pid) => sum + processCpuUs(pid), 0);
   const cycle = async (): Promise<void> => {
     for (let at = 0; at < jobs / inFlight; at++) {
       await queue.add("job", payload, { removeOnComplete: true });
@@ -45,7 +45,7 @@ async function cpuPerOperation(
 }
 
 /** The modes alternate, and each figure is the median of its rounds. */
-async function cpu({ basePort, quick }: BenchOptions): Promise<Figures> {
+async function cpu({ basePort, quick }: BenchOptions): Promise<Metrics> {
   const nodes = ["n1", "n2", "n3"];
   await using cluster = await BenchCluster.start({ nodes: nodes.length, basePort });
   await createQueueDatabase(cluster.client, { durable: "true" });
@@ -54,7 +54,7 @@ async function cpu({ basePort, quick }: BenchOptions): Promise<Figures> {
   const admin = redis.client();
   const jobs = quick ? 1920 : 6400;
   const samples = new Map<string, number[]>();
-  const note = (name: string, value: number) =>
+  const addSample = (name: string, value: number) =>
     samples.set(name, [...(samples.get(name) ?? []), value]);
   for (let round = 0; round < 6; round++) {
     for (const [journal, appendfsync] of [["off"], ["written", "everysec"], ["synced", "always"]]) {
@@ -64,11 +64,11 @@ async function cpu({ basePort, quick }: BenchOptions): Promise<Figures> {
       await delay(300);
       const own = await cpuPerOperation(basePort + 50, pids, jobs);
       const other = await cpuPerOperation(redis.port, [redis.pid], jobs);
-      say(`${journal}: ${rounded(own)} µs, Redis ${rounded(other)} µs`);
+      log(`${journal}: ${rounded(own)} µs, Redis ${rounded(other)} µs`);
       // The first round warms the compiler up.
       if (round === 0) continue;
-      note(`CPU µs, journal=${journal}`, own);
-      note(`CPU µs, Redis ${appendfsync ?? "without AOF"}`, other);
+      addSample(`CPU µs, journal=${journal}`, own);
+      addSample(`CPU µs, Redis ${appendfsync ?? "without AOF"}`, other);
     }
   }
   return Object.fromEntries([...samples].map(([name, values]) => [name, quantile(values, 0.5)]));
@@ -93,7 +93,7 @@ async function writeJobs(
 }
 
 /** Seconds from the start of a process until the queue has all its jobs. */
-async function secondsUntilBack(port: number, jobs: number, start: () => unknown): Promise<number> {
+async function secondsToRecover(port: number, jobs: number, start: () => unknown): Promise<number> {
   const client = new Redis({
     ...connectionTo(port),
     retryStrategy: () => 20,
@@ -107,7 +107,7 @@ async function secondsUntilBack(port: number, jobs: number, start: () => unknown
   return (performance.now() - from) / 1000;
 }
 
-async function recovery({ basePort, quick }: BenchOptions): Promise<Figures> {
+async function recovery({ basePort, quick }: BenchOptions): Promise<Metrics> {
   const jobs = quick ? 200_000 : 1_000_000;
   await using cluster = await BenchCluster.start({ nodes: 1, basePort, memory: "1536mb" });
   await createQueueDatabase(cluster.client, { durable: "true", max_bytes: "600mb" });
@@ -122,13 +122,13 @@ async function recovery({ basePort, quick }: BenchOptions): Promise<Figures> {
   const node = cluster.program("n1");
   node.kill();
   await node.ended();
-  const own = await secondsUntilBack(basePort + 50, jobs, () => node.start());
+  const own = await secondsToRecover(basePort + 50, jobs, () => node.start());
   process.kill(redis.pid, "SIGKILL");
-  const other = await secondsUntilBack(redis.port, jobs, () => redis.restart());
+  const other = await secondsToRecover(redis.port, jobs, () => redis.restart());
   return { [`recovery of ${jobs} jobs, s`]: own, "recovery, Redis, s": other };
 }
 
-async function disk({ basePort, quick }: BenchOptions): Promise<Figures> {
+async function disk({ basePort, quick }: BenchOptions): Promise<Metrics> {
   const jobs = 100_000;
   await using cluster = await BenchCluster.start({ nodes: 1, basePort });
   await createQueueDatabase(cluster.client, { durable: "true" });
@@ -154,7 +154,7 @@ async function disk({ basePort, quick }: BenchOptions): Promise<Figures> {
 const parts = { cpu, recovery, disk };
 
 async function bench(options: BenchOptions): Promise<BenchResult> {
-  const record: Figures = {};
+  const record: Metrics = {};
   for (const [name, part] of Object.entries(parts)) {
     if (options.only?.has(name) ?? true) Object.assign(record, await part(options));
   }

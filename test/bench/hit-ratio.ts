@@ -4,7 +4,7 @@
 
 import { parseArgs } from "node:util";
 import { table } from "../../cli/output/table.js";
-import { say } from "../support/command-line.js";
+import { log } from "../support/command-line.js";
 import { holdfastVersion } from "../support/machine.js";
 import { familyNames, familyTrace } from "../support/traces/families.js";
 import { mixTrace } from "../support/traces/mixes.js";
@@ -108,40 +108,41 @@ function oneOf<T extends string>(arg: string, allowed: readonly T[]): T {
   return match;
 }
 
-function numbers(text: string | undefined, least: number, most: number): number[] {
+function numbers(text: string | undefined, min: number, max: number): number[] {
   if (text === undefined) return [];
   return text.split(",").map((arg) => {
     const value = Number(arg);
-    if (arg !== "" && value >= least && value <= most && value > 0) return value;
-    throw new Error(`"${arg}" is not a number from ${least} to ${most}`);
+    if (arg !== "" && value >= min && value <= max && value > 0) return value;
+    throw new Error(`"${arg}" is not a number from ${min} to ${max}`);
   });
 }
 
-function wholeNumbers(text: string | undefined, least: number, most: number): number[] {
-  const values = numbers(text, least, most);
-  const broken = values.find((value) => !Number.isInteger(value));
-  if (broken === undefined) return values;
-  throw new Error(`"${broken}" is not a whole number from ${least} to ${most}`);
+function wholeNumbers(text: string | undefined, min: number, max: number): number[] {
+  const values = numbers(text, min, max);
+  const fractional = values.find((value) => !Number.isInteger(value));
+  if (fractional === undefined) return values;
+  throw new Error(`"${fractional}" is not a whole number from ${min} to ${max}`);
 }
 
 /** The rows of one trace: every policy at every size. */
 function measure(trace: Trace, options: Options): Row[] {
   const sizes = options.mixed ? mixedSizes(trace) : undefined;
-  const whole = sizes === undefined ? trace.distinct : sizes.reduce((sum, size) => sum + size, 0);
+  const totalSize =
+    sizes === undefined ? trace.distinct : sizes.reduce((sum, size) => sum + size, 0);
   const wanted = [
     ...options.percents.map((percent) => {
       // A cache holds at least one item, even if that exceeds the percentage for a short trace.
-      return { percent, size: Math.max(1, Math.round((whole * percent) / 100)) };
+      return { percent, size: Math.max(1, Math.round((totalSize * percent) / 100)) };
     }),
     ...options.items.map((items) => ({
       percent: undefined,
-      size: Math.round((items * whole) / trace.distinct),
+      size: Math.round((items * totalSize) / trace.distinct),
     })),
   ];
   const shards = sharded(trace, options.shards, sizes);
   return wanted.flatMap(({ percent, size }) =>
     options.policies.map((policy) => {
-      say(`${trace.name}, ${size}, ${policy}`);
+      log(`${trace.name}, ${size}, ${policy}`);
       const capacity = Math.max(1, Math.floor(size / options.shards));
       const parts = shards.map(([own, theirs]) => simulate(own, policy, capacity, theirs));
       const sum = (of: "hits" | "hitBytes" | "bytes" | "tableBytes") =>
@@ -161,12 +162,12 @@ function measure(trace: Trace, options: Options): Row[] {
   );
 }
 
-function ratio(part: number, whole: number): number {
-  return whole === 0 ? 0 : Math.round((1e6 * part) / whole) / 1e6;
+function ratio(part: number, totalSize: number): number {
+  return totalSize === 0 ? 0 : Math.round((1e6 * part) / totalSize) / 1e6;
 }
 
 /** The default policy is compared with the best of these. */
-const rivals: readonly PolicyName[] = [
+const baselines: readonly PolicyName[] = [
   "lru",
   "s3fifo",
   "tinylfu",
@@ -182,7 +183,7 @@ function tableOf(rows: readonly Row[], policies: readonly PolicyName[], bytes: b
   let behind = 0;
   const lines = groups.map((group) => {
     const { trace, percent, size } = group[0] as Row;
-    const best = Math.max(...group.filter((row) => rivals.includes(row.policy)).map(of));
+    const best = Math.max(...group.filter((row) => baselines.includes(row.policy)).map(of));
     const own = group.find((row) => row.policy === "adaptive");
     const ahead = own === undefined || best < 0 ? "" : (100 * (of(own) - best)).toFixed(2);
     if (own !== undefined && of(own) < best - 0.01) behind++;

@@ -6,8 +6,8 @@ import { once } from "node:events";
 import { connect } from "node:net";
 import { table } from "../../cli/output/table.js";
 import { BenchCluster } from "../support/cluster.js";
-import { type BenchOptions, type BenchResult, runBench, say } from "../support/command-line.js";
-import { holdfastVersion, processorUsOfThreads } from "../support/machine.js";
+import { type BenchOptions, type BenchResult, log, runBench } from "../support/command-line.js";
+import { holdfastVersion, processCpuUs } from "../support/machine.js";
 import { median, rounded } from "../support/samples.js";
 
 const connections = 50;
@@ -31,20 +31,20 @@ const emptyServer = `require("node:http").createServer((request, response) => {
 
 async function bench({ basePort, quick }: BenchOptions): Promise<BenchResult> {
   const [rounds, requests] = quick ? [3, 3000] : [7, 50_000];
-  say("starting one node, and an empty server");
+  log("starting one node, and an empty server");
   await using cluster = await BenchCluster.start({ nodes: 1, shards: 8, basePort, leaseMs });
   const empty = spawn(process.execPath, ["-e", emptyServer, `${basePort + emptyOffset}`]);
   process.once("exit", () => empty.kill());
   await once(empty.stdout, "data");
   const cost = async (port: number, pid: number | undefined, one: Case): Promise<number> => {
-    const before = processorUsOfThreads(pid ?? 0);
+    const before = processCpuUs(pid ?? 0);
     const each = requests / connections;
-    await Promise.all(Array.from({ length: connections }, () => ask(port, one, each)));
-    return (processorUsOfThreads(pid ?? 0) - before) / requests;
+    await Promise.all(Array.from({ length: connections }, () => sendRequests(port, one, each)));
+    return (processCpuUs(pid ?? 0) - before) / requests;
   };
   const rows = [];
   for (const [name, one] of Object.entries(cases)) {
-    say(name);
+    log(name);
     const [node, peer]: [number[], number[]] = [[], []];
     for (let round = 0; round <= rounds; round++) {
       node.push(await cost(basePort + httpOffset, cluster.program("n1").pid, one));
@@ -52,7 +52,7 @@ async function bench({ basePort, quick }: BenchOptions): Promise<BenchResult> {
     }
     // The first round is JIT warm-up.
     const [cpuUs, emptyCpuUs] = [rounded(median(node.slice(1))), rounded(median(peer.slice(1)))];
-    say(`${cpuUs} µs, and ${emptyCpuUs} µs at the empty server`);
+    log(`${cpuUs} µs, and ${emptyCpuUs} µs at the empty server`);
     rows.push({ name, cpuUs, emptyCpuUs, perCoreSecond: Math.round(1e6 / cpuUs) });
   }
   empty.kill();
@@ -65,20 +65,20 @@ async function bench({ basePort, quick }: BenchOptions): Promise<BenchResult> {
 }
 
 /** Sends a request repeatedly and sequentially on one connection. */
-async function ask(port: number, [path, command]: Case, times: number): Promise<void> {
+async function sendRequests(port: number, [path, command]: Case, times: number): Promise<void> {
   const body = JSON.stringify(command);
   const head = [`POST ${path} HTTP/1.1`, `host: 127.0.0.1:${port}`, "authorization: Bearer none"];
   head.push("upstash-encoding: base64", `content-length: ${body.length}`);
   const request = `${head.join("\r\n")}\r\n\r\n${body}`;
   const socket = connect(port, "127.0.0.1").setEncoding("latin1");
   socket.write(request);
-  let [answer, left] = ["", times];
+  let [response, left] = ["", times];
   for await (const part of socket) {
-    answer += part;
-    if (!/}]?$/.test(answer)) continue;
-    if (!answer.includes('"result"')) throw new Error(`the answer is ${answer}`);
+    response += part;
+    if (!/}]?$/.test(response)) continue;
+    if (!response.includes('"result"')) throw new Error(`the answer is ${response}`);
     if (--left === 0) return;
-    answer = "";
+    response = "";
     socket.write(request);
   }
   throw new Error("the connection has ended");

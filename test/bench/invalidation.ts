@@ -18,8 +18,8 @@ import { BenchCluster, withRetries } from "../support/cluster.js";
 import {
   type BenchOptions,
   type BenchResult,
+  log,
   runBench,
-  say,
   type TimeBudget,
 } from "../support/command-line.js";
 import { holdfastVersion } from "../support/machine.js";
@@ -35,7 +35,7 @@ const nearCaches = 8;
 /** Milliseconds reserved for the invalidations once items are loaded. */
 const measuringMs = 30_000;
 /** The time allowed to subscribe to all shards. */
-const gatherMsMax = 30_000;
+const subscribeMsMax = 30_000;
 /** Each invalidation affects this share of all items. */
 const tags = 1000;
 const namespace = "tagged";
@@ -52,28 +52,28 @@ type Part = {
 
 async function bench(spec: BenchOptions, budget: TimeBudget): Promise<BenchResult> {
   const size = spec.quick ? quick : full;
-  say("starting 3 nodes");
+  log("starting 3 nodes");
   const options = { nodes: 3, basePort: spec.basePort, memory: "768mb", shards: shardCount };
   await using cluster = await BenchCluster.start(options);
   const { admin } = cluster.client;
   const { index } = await admin.createNamespace(namespace, { max_bytes: "512mb" });
   await admin.waitEffective(namespace, index);
-  await using audience = await NearCacheGroup.gather(cluster);
+  await using group = await NearCacheGroup.connect(cluster);
   const items = cluster.client.namespace(namespace);
   const parts: Part[] = [];
   let loaded = 0;
   /** Counts invalidated tags, so that each round uses a tag with live items. */
-  let killed = 0;
+  let usedTags = 0;
   for (const count of [size.items, size.items * growth]) {
-    say(`${count} items`);
+    log(`${count} items`);
     loaded = await load(items, loaded, count, budget);
     if (loaded < count) break;
     // Warm up, since the processes have not compiled this code path yet.
-    await measure(items, audience, { items: count, rounds: warmUps, from: killed });
-    killed += warmUps;
+    await measure(items, group, { items: count, rounds: warmUps, from: usedTags });
+    usedTags += warmUps;
     const { invalidations: rounds } = size;
-    parts.push(await measure(items, audience, { items: count, rounds, from: killed }));
-    killed += rounds;
+    parts.push(await measure(items, group, { items: count, rounds, from: usedTags }));
+    usedTags += rounds;
   }
   const [small, large] = parts;
   const ratio = small && large && rounded(large.receipt.p50Ms / small.receipt.p50Ms);
@@ -116,7 +116,7 @@ async function measure(
   const received: number[] = [];
   for (let round = 0; round < options.rounds; round++) {
     const tag = `t${(options.from + round) % tags}`;
-    const all = nearCaches.hear(tag);
+    const all = nearCaches.waitForTag(tag);
     const since = performance.now();
     await items.invalidateTags([tag]);
     receipts.push(performance.now() - since);
@@ -135,45 +135,45 @@ class NearCacheGroup implements AsyncDisposable {
   #done: (at: number) => void = () => undefined;
 
   /** Connects them and waits until each is subscribed to every shard. */
-  static async gather({ client }: BenchCluster): Promise<NearCacheGroup> {
-    const audience = new NearCacheGroup();
+  static async connect({ client }: BenchCluster): Promise<NearCacheGroup> {
+    const group = new NearCacheGroup();
     const router = new Router([], new NodeHealth(), { region: "", zone: "" });
     router.learn(client.map, 0);
     const settings = { maxBytes: 2 ** 20, maxStalenessMs: 1000, namespaces: [namespace] };
     for (let one = 0; one < nearCaches; one++) {
       const pool = new ChannelPool();
-      const connect = audience.#listening(nearConnections(pool));
+      const connect = group.#instrumented(nearConnections(pool));
       const common = { settings, router, connect, now: () => performance.now() };
       const near = new NearCache({ ...common, clientId: clientId(`bench-${one}`) });
       near.reconcile();
-      audience.#pools.push(pool);
-      audience.#caches.push(near);
+      group.#pools.push(pool);
+      group.#caches.push(near);
     }
     // Stagger the requests, as independent applications would.
     let next = 0;
-    audience.#ticks = setInterval(() => {
+    group.#ticks = setInterval(() => {
       router.learn(client.map, performance.now());
-      audience.#caches[next++ % nearCaches]?.tick();
+      group.#caches[next++ % nearCaches]?.tick();
     }, nearTickMs / nearCaches);
-    const deadline = performance.now() + gatherMsMax;
-    while (!audience.#isComplete(router.map)) {
+    const deadline = performance.now() + subscribeMsMax;
+    while (!group.#isComplete(router.map)) {
       if (performance.now() > deadline)
         throw new Error("some near cache does not follow all shards");
       await delay(20);
     }
-    return audience;
+    return group;
   }
 
   /** Whether every near cache could serve every shard. */
   #isComplete({ shards }: ClusterMap): boolean {
     const now = performance.now();
-    return this.#caches.every(({ table: kept }) =>
-      shards.every(({ id, slots }) => kept.shard(id, slots).freshUntil > now),
+    return this.#caches.every(({ table: nearTable }) =>
+      shards.every(({ id, slots }) => nearTable.shard(id, slots).freshUntil > now),
     );
   }
 
   /** Resolves with the time at which all have received a tag's invalidation in every shard. */
-  hear(tag: string): Promise<number> {
+  waitForTag(tag: string): Promise<number> {
     this.#tag = tag;
     this.#missing = nearCaches * shardCount;
     return new Promise((resolve) => {
@@ -182,7 +182,7 @@ class NearCacheGroup implements AsyncDisposable {
   }
 
   /** Wraps the connections to count events after the near cache has processed them. */
-  #listening(connect: NearConnect): NearConnect {
+  #instrumented(connect: NearConnect): NearConnect {
     return (address, receive) =>
       connect(address, {
         ...receive,

@@ -12,8 +12,8 @@ import { plainFootprint } from "../../src/cache/footprint.js";
 import { connect } from "../../src/sdk/index.js";
 import { untilHealthy } from "../support/cluster-health.js";
 import { ClusterLauncher } from "../support/cluster-launcher.js";
-import { type BenchOptions, type BenchResult, runBench, say } from "../support/command-line.js";
-import { holdfastVersion, processorUsOfThreads } from "../support/machine.js";
+import { type BenchOptions, type BenchResult, log, runBench } from "../support/command-line.js";
+import { holdfastVersion, processCpuUs } from "../support/machine.js";
 import { quantile, rounded } from "../support/samples.js";
 
 const mib = 1024 ** 2;
@@ -61,14 +61,14 @@ async function bench({ basePort, quick }: BenchOptions): Promise<BenchResult> {
   const items = quick ? 3_000_000 : 50_000_000;
   const memoryBytes = Math.ceil(items * plainFootprint(keyBytes + valueBytes) * memoryPerBudget);
   const record: Record<string, number> = {};
-  const note = (what: string, value: number): void => {
+  const report = (what: string, value: number): void => {
     record[what] = rounded(value);
-    say(`${what}: ${record[what]}`);
+    log(`${what}: ${record[what]}`);
   };
   const timed = async (what: string, work: () => Promise<unknown>): Promise<void> => {
     const from = performance.now();
     await work();
-    note(what, (performance.now() - from) / 1000);
+    report(what, (performance.now() - from) / 1000);
   };
   await using launcher = new ClusterLauncher({ nodes: 1, basePort });
   const fields = { memory: `${memoryBytes}`, leaseMs: 10_000, stopTimeout: "10m" };
@@ -82,10 +82,10 @@ async function bench({ basePort, quick }: BenchOptions): Promise<BenchResult> {
   await using client = await connect({ endpoints: launcher.addresses, timeoutMs: 60_000 });
   const healthy = () => untilHealthy(client, launcher.programs);
   // So many items can take longer than the time limit of one wait.
-  const whole = () => healthy().catch(healthy).catch(healthy);
-  const held = async () =>
+  const recovered = () => healthy().catch(healthy).catch(healthy);
+  const itemCount = async () =>
     (await client.admin.namespaceStats({ name: "default" })).stats[0]?.items ?? 0;
-  await whole();
+  await recovered();
   const pid = first.pid ?? 0;
   const socket = createConnection(
     Number(first.planned.redisAddresses?.redisProxy.split(":")[1]),
@@ -95,10 +95,10 @@ async function bench({ basePort, quick }: BenchOptions): Promise<BenchResult> {
   await timed("fill, s", async () => {
     while (writer.written < items) await writer.send(batch.fill);
   });
-  note("fill, CPU µs an item", processorUsOfThreads(pid) / items);
-  note("items kept", await held());
+  report("fill, CPU µs an item", processCpuUs(pid) / items);
+  report("items kept", await itemCount());
   while (writer.written < items * 1.02) await writer.send(batch.fill);
-  const [times, before, from] = [[] as number[], processorUsOfThreads(pid), writer.written];
+  const [times, before, from] = [[] as number[], processCpuUs(pid), writer.written];
   for (
     const end = performance.now() + evictSeconds * 1000;
     performance.now() < end;
@@ -109,20 +109,20 @@ async function bench({ basePort, quick }: BenchOptions): Promise<BenchResult> {
     times.push(performance.now() - sent);
   }
   socket.destroy();
-  note("evicting sets a second", (writer.written - from) / evictSeconds);
-  note("evicting, CPU µs a set", (processorUsOfThreads(pid) - before) / (writer.written - from));
-  for (const part of [50, 99, 100]) note(`evicting, p${part} ms`, quantile(times, part / 100));
-  note("--memory, MB", memoryBytes / mib);
-  note("container, MB", containerBytesFor(memoryBytes) / mib);
-  note("peak resident, MB", peakBytes(pid) / mib);
+  report("evicting sets a second", (writer.written - from) / evictSeconds);
+  report("evicting, CPU µs a set", (processCpuUs(pid) - before) / (writer.written - from));
+  for (const part of [50, 99, 100]) report(`evicting, p${part} ms`, quantile(times, part / 100));
+  report("--memory, MB", memoryBytes / mib);
+  report("container, MB", containerBytesFor(memoryBytes) / mib);
+  report("peak resident, MB", peakBytes(pid) / mib);
   await timed("stop, s", () => first.stop(600_000));
   first.start(undefined, ["--trust-outages", "on"]);
-  await timed("start, s", whole);
-  note("items after the restart", await held());
+  await timed("start, s", recovered);
+  report("items after the restart", await itemCount());
   const second = launcher.join("n2", fields);
-  await timed("refill of a replica, s", whole);
-  note("items after the refill", await held());
-  note(
+  await timed("refill of a replica, s", recovered);
+  report("items after the refill", await itemCount());
+  report(
     "peak resident after both, MB",
     Math.max(...[first, second].map((one) => peakBytes(one.pid ?? 0))) / mib,
   );

@@ -4,7 +4,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { type BurstReport, LoaderFleet } from "../demo/loaders/fleet.js";
 import { BenchCluster } from "../support/cluster.js";
-import { type BenchOptions, type BenchResult, runBench, say } from "../support/command-line.js";
+import { type BenchOptions, type BenchResult, log, runBench } from "../support/command-line.js";
 import { holdfastVersion } from "../support/machine.js";
 
 const budget = 30;
@@ -18,18 +18,18 @@ const recoveryMsMax = 30_000;
 function reportLine(what: string, { loads, most, failed, failures, tookMs }: BurstReport): string {
   const errors = failed === 0 ? "nobody failed" : `${failed} failed: ${JSON.stringify(failures)}`;
   const line = `${what}: ${loads} loads, ${most} at once, ${errors}, ${tookMs} ms`;
-  say(line);
+  log(line);
   return line;
 }
 
 /** Fails the database under load. Returns how long callers were affected after it recovered. */
 async function recovery(fleet: LoaderFleet): Promise<number> {
   fleet.isDown = true;
-  const suffering = fleet.run({ ...burst, callers: 2000, prefix: "down", timeoutMs: downMs });
+  const duringOutage = fleet.run({ ...burst, callers: 2000, prefix: "down", timeoutMs: downMs });
   await delay(downMs);
   fleet.isDown = false;
   const since = performance.now();
-  await suffering;
+  await duringOutage;
   for (let round = 0; performance.now() - since < recoveryMsMax; round++) {
     const startedAt = performance.now();
     const { failed } = await fleet.run({ ...probe, prefix: `after-${round}` });
@@ -39,7 +39,7 @@ async function recovery(fleet: LoaderFleet): Promise<number> {
 }
 
 async function bench({ basePort }: BenchOptions): Promise<BenchResult> {
-  say("starting 3 nodes and 4 applications");
+  log("starting 3 nodes and 4 applications");
   await using cluster = await BenchCluster.start({ nodes: 3, basePort });
   const config = { origin_concurrency: `${budget}`, origin_timeout: "5s", max_bytes: "32mb" };
   await cluster.client.admin.createNamespace(namespace, config);
@@ -49,8 +49,8 @@ async function bench({ basePort }: BenchOptions): Promise<BenchResult> {
     namespace,
   });
   await fleet.run({ ...probe, prefix: "first" });
-  const calm = await fleet.run({ ...burst, prefix: "cold" });
-  const lines = [reportLine("cold start", calm)];
+  const steady = await fleet.run({ ...burst, prefix: "cold" });
+  const lines = [reportLine("cold start", steady)];
   const begun = fleet.untilLoads(100);
   const storm = fleet.run({ ...burst, prefix: "killed" });
   await begun;
@@ -59,12 +59,12 @@ async function bench({ basePort }: BenchOptions): Promise<BenchResult> {
   lines.push(reportLine("cold start, and a node is killed", killed));
   const recoveryMs = await recovery(fleet);
   lines.push(`all is normal ${recoveryMs} ms after the database`);
-  const loadsMax = Math.max(calm.most, killed.most);
-  const failed = calm.failed + killed.failed;
+  const loadsMax = Math.max(steady.most, killed.most);
+  const failed = steady.failed + killed.failed;
   return {
     versions: { holdfast: holdfastVersion() },
     text: lines.join("\n"),
-    record: { budget, loadsMax, loadsSteady: calm.most, failed, recoveryMs },
+    record: { budget, loadsMax, loadsSteady: steady.most, failed, recoveryMs },
   };
 }
 

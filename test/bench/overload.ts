@@ -10,7 +10,7 @@ import { utf8 } from "../../src/base/bytes.js";
 import { slotOf } from "../../src/model/slot.js";
 import { type CacheClient, connect } from "../../src/sdk/index.js";
 import { BenchCluster } from "../support/cluster.js";
-import { type BenchOptions, type BenchResult, runBench, say } from "../support/command-line.js";
+import { type BenchOptions, type BenchResult, log, runBench } from "../support/command-line.js";
 import { holdfastVersion } from "../support/machine.js";
 
 const topology = { nodes: 3, shards: 3, leaseMs: 1000 };
@@ -23,7 +23,7 @@ const roundsMax = 3;
 
 type Load = { readonly perSecond: number; readonly seconds: number };
 type Round = { readonly capacity: number; readonly goodput: number; readonly drift: number };
-type Figures = Record<string, number>;
+type Metrics = Record<string, number>;
 type Send = (turn: number, call: { readonly timeoutMs: number }) => Promise<unknown>;
 
 /** Replies per second while this many requests are in flight. */
@@ -164,7 +164,7 @@ async function measure(
   send: Send,
   concurrencies: readonly number[],
   { quick }: BenchOptions,
-): Promise<Figures> {
+): Promise<Metrics> {
   const epochs = await epochsOf(client);
   const rates: number[] = [];
   for (const inFlight of concurrencies) rates.push(await capacityOf(send, inFlight, 2));
@@ -172,8 +172,8 @@ async function measure(
   let latest = await capacityOf(send, inFlight, 4);
   let recoverySeconds = 0;
   const steadiest = async (times: number): Promise<Round> => {
-    let kept: Round = { capacity: 0, goodput: 0, drift: Number.POSITIVE_INFINITY };
-    for (let left = quick ? 1 : roundsMax; left > 0 && kept.drift > driftMax; left--) {
+    let best: Round = { capacity: 0, goodput: 0, drift: Number.POSITIVE_INFINITY };
+    for (let left = quick ? 1 : roundsMax; left > 0 && best.drift > driftMax; left--) {
       const before = latest;
       // A capacity from a slow moment would not overload the node once it is fast again.
       rates.push(before);
@@ -183,12 +183,12 @@ async function measure(
       recoverySeconds = Math.max(recoverySeconds, recovery);
       latest = await capacityOf(send, inFlight, 4);
       const [from, during, to] = [before, timely, latest].map(Math.round);
-      say(`${times}x: ${during} timely replies/s; capacity ${from} before, ${to} after`);
+      log(`${times}x: ${during} timely replies/s; capacity ${from} before, ${to} after`);
       const capacity = (before + latest) / 2;
       const drift = Math.max(before, timely, latest) / Math.min(before, latest) - 1;
-      if (drift < kept.drift) kept = { capacity, goodput: timely / capacity, drift };
+      if (drift < best.drift) best = { capacity, goodput: timely / capacity, drift };
     }
-    return kept;
+    return best;
   };
   const twice = await steadiest(2);
   const fivefold = await steadiest(5);
@@ -203,7 +203,7 @@ async function measure(
 }
 
 /** Uses no proxies: they run in this process, so heartbeats would wait for the load generator. */
-async function cpu(options: BenchOptions): Promise<Figures> {
+async function cpu(options: BenchOptions): Promise<Metrics> {
   const { basePort } = options;
   await using cluster = await BenchCluster.start({ ...topology, memory: "512mb", basePort });
   const { client } = cluster;
@@ -221,7 +221,7 @@ async function cpu(options: BenchOptions): Promise<Figures> {
   }
 }
 
-async function bandwidth(options: BenchOptions): Promise<Figures> {
+async function bandwidth(options: BenchOptions): Promise<Metrics> {
   await using cluster = await LiveCluster.start({ ...topology, basePort: options.basePort });
   await boot(cluster);
   await using client = await connect({ endpoints: [...cluster.clientAddresses().values()] });
@@ -237,7 +237,7 @@ async function bandwidth(options: BenchOptions): Promise<Figures> {
   return await measure(client, send, [32], options);
 }
 
-async function pause({ basePort, quick }: BenchOptions): Promise<Figures> {
+async function pause({ basePort, quick }: BenchOptions): Promise<Metrics> {
   await using cluster = await BenchCluster.start({ nodes: 3, basePort, memory: "32mb" });
   const items = cluster.client.namespace("default");
   const count = async (call: (key: string) => Promise<unknown>): Promise<number> => {
@@ -256,19 +256,19 @@ async function pause({ basePort, quick }: BenchOptions): Promise<Figures> {
   await delay(quick ? 5000 : 20_000);
   process.kill(pid, "SIGCONT");
   await delay(3000);
-  await cluster.untilWhole();
+  await cluster.untilHealthy();
   return { itemsKeptAfterPause: (await count((key) => items.get(key))) / before };
 }
 
 const parts = { cpu, bandwidth, pause };
 
 async function bench(options: BenchOptions): Promise<BenchResult> {
-  const worst: Figures = {};
-  const each: Record<string, Figures> = {};
+  const worst: Metrics = {};
+  const each: Record<string, Metrics> = {};
   const rows: (string | number)[][] = [];
   for (const [name, part] of Object.entries(parts)) {
     if (options.only?.has(name) === false) continue;
-    say(name);
+    log(name);
     each[name] = await part(options);
     for (const [figure, exact] of Object.entries(each[name])) {
       const value = Number(exact.toFixed(3));

@@ -9,8 +9,8 @@ import { BenchCluster, withRetries } from "../support/cluster.js";
 import {
   type BenchOptions,
   type BenchResult,
+  log,
   runBench,
-  say,
   type TimeBudget,
 } from "../support/command-line.js";
 import { holdfastVersion } from "../support/machine.js";
@@ -55,7 +55,7 @@ const writers = 512;
 const callers = 8;
 const pauseMs = 4;
 const writeEvery = 10;
-const restMs = 2000;
+const baselineMs = 2000;
 const moveMsMax = 180_000;
 
 const keyOf = (at: number): string => `item:${at}`;
@@ -67,16 +67,16 @@ async function fill(
   budget: TimeBudget,
 ): Promise<void> {
   const count = (megabytes * 1e6) / valueBytes;
-  say(`${name}: writing ${count} items`);
+  log(`${name}: writing ${count} items`);
   const value = Buffer.alloc(valueBytes, "v");
   let at = 0;
   let moved = 0;
   const write = async (): Promise<void> => {
     while (at < appItems || moved < count) {
       const key = keyOf(at++);
-      const isOne = isMoved(slotOfText(key));
-      if (isOne) moved++;
-      if (!isOne && at > appItems) continue;
+      const willMove = isMoved(slotOfText(key));
+      if (willMove) moved++;
+      if (!willMove && at > appItems) continue;
       await withRetries(
         () => budget.fits(0),
         () => set(key, value),
@@ -91,9 +91,9 @@ async function measured({ get, set, move }: Subject, back: boolean): Promise<Run
   const value = Buffer.alloc(valueBytes, "w");
   let times: number[] = [];
   let errors = 0;
-  let goesOn = true;
+  let isRunning = true;
   const caller = async (): Promise<void> => {
-    for (let turn = 0; goesOn; turn++) {
+    for (let turn = 0; isRunning; turn++) {
       const key = keyOf(Math.floor(Math.random() * appItems));
       const from = performance.now();
       await (turn % writeEvery === 0 ? set(key, value) : get(key)).catch(() => errors++);
@@ -102,14 +102,14 @@ async function measured({ get, set, move }: Subject, back: boolean): Promise<Run
     }
   };
   const all = Array.from({ length: callers }, caller);
-  await delay(restMs);
+  await delay(baselineMs);
   const before = times;
   times = [];
   const from = performance.now();
   await move(back);
   const seconds = (performance.now() - from) / 1000;
   const during = times;
-  goesOn = false;
+  isRunning = false;
   await Promise.all(all);
   return {
     seconds: rounded(seconds),
@@ -156,8 +156,8 @@ async function holdfast(
     set: (key, value) => data.set(key, value),
     move: async (back) => {
       const [from, to] = back ? ["n3", "n1"] : ["n1", "n3"];
-      const begun = await Promise.all(ids.map((shard) => admin.moveShard({ shard, from, to })));
-      await untilDone(begun.map(({ id }) => id));
+      const started = await Promise.all(ids.map((shard) => admin.moveShard({ shard, from, to })));
+      await untilDone(started.map(({ id }) => id));
     },
   };
   return { subject, shards: ids.length };
@@ -201,7 +201,7 @@ async function bench(options: BenchOptions, budget: TimeBudget): Promise<BenchRe
     for (const one of subjects) {
       const run = await measured(one, round % 2 === 1);
       runsBySubject.get(one.name)?.push(run);
-      say(`${one.name}: ${run.seconds} s, p99 ${run.p99BeforeMs} → ${run.p99DuringMs} ms`);
+      log(`${one.name}: ${run.seconds} s, p99 ${run.p99BeforeMs} → ${run.p99DuringMs} ms`);
     }
     roundMs = performance.now() - from;
   }

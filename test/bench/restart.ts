@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { table } from "../../cli/output/table.js";
 import { BenchCluster } from "../support/cluster.js";
-import { type BenchOptions, type BenchResult, runBench, say } from "../support/command-line.js";
+import { type BenchOptions, type BenchResult, log, runBench } from "../support/command-line.js";
 import { holdfastVersion } from "../support/machine.js";
 import { RedisProcess, redisVersion } from "../support/redis-server.js";
 import { quantile, rounded } from "../support/samples.js";
@@ -19,11 +19,11 @@ const missedShare = 0.01;
 const node = "n2";
 const callers = 8;
 const pauseMs = 4;
-const restMs = 3000;
+const baselineMs = 3000;
 /** A node's downtime, as when a machine or pod restarts. */
-const awayMs = 20_000;
+const downtimeMs = 20_000;
 /** A node that reads less than this between checks is receiving only heartbeats. */
-const calmBytes = 1_000_000;
+const idleBytes = 1_000_000;
 const pollMs = 500;
 
 const keyOf = (at: number): string => `item:${at}`;
@@ -45,16 +45,16 @@ async function restarted(
   meanwhile: () => Promise<void> | void,
 ): Promise<number> {
   const program = cluster.program(node);
-  await cluster.untilWhole();
+  await cluster.untilHealthy();
   let from = performance.now();
   program.terminate();
   await program.ended();
   const down = performance.now() - from;
   await meanwhile();
-  await delay(awayMs);
+  await delay(downtimeMs);
   from = performance.now();
   program.start(undefined, ["--trust-outages", "on"]);
-  await cluster.untilWhole();
+  await cluster.untilHealthy();
   return (down + performance.now() - from) / 1000;
 }
 
@@ -70,7 +70,7 @@ function bytesReadBy(pid: number | undefined): number {
 async function bytesReadWhileIdle(pid: number | undefined): Promise<number> {
   for (let before = 0; ; ) {
     const read = bytesReadBy(pid);
-    if (read - before < calmBytes) return read;
+    if (read - before < idleBytes) return read;
     before = read;
     await delay(pollMs);
   }
@@ -95,9 +95,9 @@ async function rolling(cluster: BenchCluster, count: number) {
   const data = cluster.client.namespace("default");
   let times: number[] = [];
   let [errors, hits, reads] = [0, 0, 0];
-  let goesOn = true;
+  let isRunning = true;
   const caller = async (): Promise<void> => {
-    while (goesOn) {
+    while (isRunning) {
       const from = performance.now();
       const cached = await data.get(keyOf(Math.floor(Math.random() * count))).catch(() => {
         errors++;
@@ -109,17 +109,17 @@ async function rolling(cluster: BenchCluster, count: number) {
     }
   };
   const all = range(callers).map(caller);
-  await delay(restMs);
+  await delay(baselineMs);
   const before = quantile(times, 0.99);
   [times, errors, hits, reads] = [[], 0, 0, 0];
-  for (const { id } of (await cluster.untilWhole()).nodes) {
+  for (const { id } of (await cluster.untilHealthy()).nodes) {
     const program = cluster.program(id);
     program.terminate();
     await program.ended();
     program.start();
-    await cluster.untilWhole();
+    await cluster.untilHealthy();
   }
-  goesOn = false;
+  isRunning = false;
   await Promise.all(all);
   const p99Ratio = rounded(quantile(times, 0.99) / before);
   return { errors, p99Ratio, hitRatio: rounded(hits / reads) };
@@ -135,25 +135,25 @@ async function bench(options: BenchOptions): Promise<BenchResult> {
   await admin.setNamespace("default", { max_bytes: options.quick ? "512mb" : "2gb" });
   const data = cluster.client.namespace("default");
   const set = (key: string, value: Buffer): Promise<unknown> => data.set(key, value);
-  say(`writing ${count} items`);
+  log(`writing ${count} items`);
   await write(set, range(count), "v");
-  const copies = join(cluster.folderOf(node), "copies");
+  const checkpoint = join(cluster.folderOf(node), "copies");
 
   const seconds = rounded(await restarted(cluster, () => undefined));
-  say(`a node came back in ${seconds} s`);
+  log(`a node came back in ${seconds} s`);
   const isMissed = (_: unknown, at: number): boolean => at % (1 / missedShare) === 0;
-  let kept = 0;
+  let checkpointBytes = 0;
   await restarted(cluster, async () => {
-    kept = statSync(copies).size;
+    checkpointBytes = statSync(checkpoint).size;
     await write(set, range(count).filter(isMissed), "w");
   });
-  const sent = (await bytesReadWhileIdle(cluster.program(node).pid)) - kept;
+  const sent = (await bytesReadWhileIdle(cluster.program(node).pid)) - checkpointBytes;
   const returnedBytesShare = rounded(sent / (held * valueBytes));
-  say(`${Math.round(sent / 1e6)} MB were sent to a node that missed ${missedShare * 100} %`);
-  const withoutCheckpoint = rounded(await restarted(cluster, () => rmSync(copies)));
-  say(`without its copies it took ${withoutCheckpoint} s`);
-  const felt = await rolling(cluster, count);
-  say(`rolling restart: ${JSON.stringify(felt)}`);
+  log(`${Math.round(sent / 1e6)} MB were sent to a node that missed ${missedShare * 100} %`);
+  const withoutCheckpoint = rounded(await restarted(cluster, () => rmSync(checkpoint)));
+  log(`without its copies it took ${withoutCheckpoint} s`);
+  const impact = await rolling(cluster, count);
+  log(`rolling restart: ${JSON.stringify(impact)}`);
   const redis =
     peer === undefined ? null : rounded(await redisRestart(options.basePort + 150, held));
 
@@ -162,9 +162,9 @@ async function bench(options: BenchOptions): Promise<BenchResult> {
     ["without", `${withoutCheckpoint} s`, ""],
     ["Redis: SHUTDOWN SAVE and load", redis === null ? "not installed" : `${redis} s`, "≥ kept"],
     ["sent to a node that missed 1 %, of its items", returnedBytesShare, "≤ 0.05"],
-    ["rolling restart: errors", felt.errors, "0"],
-    ["rolling restart: p99 against at rest", `${felt.p99Ratio} ×`, "≤ 2 ×"],
-    ["rolling restart: hit ratio", felt.hitRatio, "1"],
+    ["rolling restart: errors", impact.errors, "0"],
+    ["rolling restart: p99 against at rest", `${impact.p99Ratio} ×`, "≤ 2 ×"],
+    ["rolling restart: hit ratio", impact.hitRatio, "1"],
   ];
   return {
     versions: { Holdfast: holdfastVersion(), ...(peer && { Redis: peer }) },
@@ -175,7 +175,7 @@ async function bench(options: BenchOptions): Promise<BenchResult> {
     record: {
       nodeRestart: { seconds, withoutCheckpoint, redis },
       returnedBytesShare,
-      rolling: felt,
+      rolling: impact,
     },
   };
 }

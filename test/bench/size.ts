@@ -6,13 +6,13 @@ import { type LoadPlan, SteadyLoad } from "../../cli/load/steady-load.js";
 import { table } from "../../cli/output/table.js";
 import { coresFor, sizeOf, type Workload } from "../../cli/sizing.js";
 import { BenchCluster } from "../support/cluster.js";
-import { type BenchOptions, type BenchResult, runBench, say } from "../support/command-line.js";
-import { holdfastVersion, processorUsOfThreads, residentBytes } from "../support/machine.js";
+import { type BenchOptions, type BenchResult, log, runBench } from "../support/command-line.js";
+import { holdfastVersion, processCpuUs, residentBytes } from "../support/machine.js";
 import { rounded } from "../support/samples.js";
 
 const mib = 1024 ** 2;
-const usual = { keyBytes: 12, tags: 0, copies: 2, regions: 1, survive: "zone" } as const;
-const patient = { timeoutMs: 60_000 };
+const defaults = { keyBytes: 12, tags: 0, copies: 2, regions: 1, survive: "zone" } as const;
+const longTimeout = { timeoutMs: 60_000 };
 const cases = [
   { items: 320_000, valueBytes: 100 },
   { items: 40_000, valueBytes: 1000 },
@@ -26,7 +26,7 @@ type Row = { valueBytes: number; what: string; predicted: number; measured: numb
 async function bench({ basePort, quick }: BenchOptions): Promise<BenchResult> {
   const rows: Row[] = [];
   for (const one of cases) {
-    const demand = { ...usual, ...one, reads: 0, writes: 0, inFlight: 1, memoryBytesMax: 1e9 };
+    const demand = { ...defaults, ...one, reads: 0, writes: 0, inFlight: 1, memoryBytesMax: 1e9 };
     rows.push(...(await measured(demand, { basePort, seconds: quick ? 5 : 15 })));
   }
   const heads = ["VALUE", "WHAT", "PREDICTED", "MEASURED"].map((head) => ({ head }));
@@ -43,40 +43,40 @@ async function measured(
   const [home] = regions;
   if (home === undefined) throw new Error("no region");
   const { nodes, memoryBytes, containerBytes } = home;
-  say(`${keys} values of ${valueBytes} bytes on ${nodes} nodes of ${memoryBytes / mib} MB`);
+  log(`${keys} values of ${valueBytes} bytes on ${nodes} nodes of ${memoryBytes / mib} MB`);
   const memory = `${memoryBytes}`;
   await using cluster = await BenchCluster.start({ nodes, basePort, memory, leaseMs: 10_000 });
   const { admin } = cluster.client;
   const pids = Array.from({ length: nodes }, (_, at) => cluster.program(`n${at + 1}`).pid ?? 0);
-  await admin.setCluster({ copies: `${demand.copies}` }, patient);
-  await cluster.untilWhole();
-  await admin.setNamespace("default", { max_bytes: `${maxBytes}` }, patient);
+  await admin.setCluster({ copies: `${demand.copies}` }, longTimeout);
+  await cluster.untilHealthy();
+  await admin.setNamespace("default", { max_bytes: `${maxBytes}` }, longTimeout);
   const items = cluster.client.namespace("default");
   const plan: LoadPlan = { items, keys, valueBytes, seconds, concurrency: 256, reads: 1 };
   await new SteadyLoad().fill(plan);
-  const [stats] = (await admin.namespaceStats({ name: "default" }, patient)).stats;
+  const [stats] = (await admin.namespaceStats({ name: "default" }, longTimeout)).stats;
   const rows: Row[] = [];
-  const note = (what: string, predicted: number, value: number): void => {
+  const addRow = (what: string, predicted: number, value: number): void => {
     rows.push({ valueBytes, what, predicted: rounded(predicted), measured: rounded(value) });
-    say(`  ${what}: ${rounded(value)}`);
+    log(`  ${what}: ${rounded(value)}`);
   };
-  note("items kept", keys, stats?.items ?? 0);
-  note("bytes an item", itemBytes, (stats?.bytes ?? 0) / (stats?.items ?? 1));
+  addRow("items kept", keys, stats?.items ?? 0);
+  addRow("bytes an item", itemBytes, (stats?.bytes ?? 0) / (stats?.items ?? 1));
   for (const inFlight of [64, 1]) {
     for (const reads of [1, 0]) {
       const million = { ...demand, inFlight, reads: reads * 1e6, writes: (1 - reads) * 1e6 };
-      const us = await processorUs(pids, { ...plan, concurrency: inFlight, reads });
+      const us = await cpuUsPerRequest(pids, { ...plan, concurrency: inFlight, reads });
       const what = `µs a ${reads === 1 ? "read" : "write"}, ${inFlight} in flight`;
-      note(what, coresFor(home, nodes, million), us);
+      addRow(what, coresFor(home, nodes, million), us);
     }
   }
-  note("container, MB", containerBytes / mib, Math.max(...pids.map(residentBytes)) / mib);
+  addRow("container, MB", containerBytes / mib, Math.max(...pids.map(residentBytes)) / mib);
   return rows;
 }
 
 /** CPU microseconds per request over all nodes, after a warm-up. */
-async function processorUs(pids: readonly number[], plan: LoadPlan): Promise<number> {
-  const used = (): number => pids.reduce((sum, pid) => sum + processorUsOfThreads(pid), 0);
+async function cpuUsPerRequest(pids: readonly number[], plan: LoadPlan): Promise<number> {
+  const used = (): number => pids.reduce((sum, pid) => sum + processCpuUs(pid), 0);
   await new SteadyLoad().run(plan);
   const [load, before] = [new SteadyLoad(), used()];
   await load.run(plan);

@@ -6,7 +6,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { Worker } from "node:worker_threads";
 import { table } from "../../cli/output/table.js";
 import { BenchCluster } from "../support/cluster.js";
-import { type BenchOptions, type BenchResult, runBench, say } from "../support/command-line.js";
+import { type BenchOptions, type BenchResult, log, runBench } from "../support/command-line.js";
 import { holdfastVersion } from "../support/machine.js";
 import { quantile } from "../support/samples.js";
 import { batchOf, type Command, RespClient } from "./mix/resp-client.js";
@@ -126,7 +126,7 @@ async function bench({ basePort, quick, only }: BenchOptions): Promise<BenchResu
       await delay(500);
       samples.push(Atomics.load(longest, 0));
     }
-    say(`${name}: ${samples.join(", ")} ms`);
+    log(`${name}: ${samples.join(", ")} ms`);
     record[name] = samples;
     await client.load([["FLUSHDB"]]);
   }

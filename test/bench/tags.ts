@@ -10,8 +10,8 @@ import { BenchCluster, withRetries } from "../support/cluster.js";
 import {
   type BenchOptions,
   type BenchResult,
+  log,
   runBench,
-  say,
   type TimeBudget,
 } from "../support/command-line.js";
 import { holdfastVersion, residentBytes } from "../support/machine.js";
@@ -23,9 +23,9 @@ const quick = { tags: 300_000, items: 5000 };
 const shards = 4;
 /** Tags per request, and requests in flight. */
 const batch = 1000;
-const atOnce = 4;
+const concurrency = 4;
 /** The number of memory samples. By the second, nodes have reached their tag limit. */
-const looks = 10;
+const samples = 10;
 const receipts = 200;
 /** Time reserved for the measurements after the last tags. */
 const measuringMs = 20_000;
@@ -42,7 +42,7 @@ type LoadSample = {
 
 async function bench(spec: BenchOptions, budget: TimeBudget): Promise<BenchResult> {
   const size = spec.quick ? quick : full;
-  say("starting 3 nodes");
+  log("starting 3 nodes");
   const options = { nodes: 3, basePort: spec.basePort, memory: "64mb", shards };
   await using cluster = await BenchCluster.start(options);
   const items = cluster.client.namespace("default");
@@ -64,16 +64,16 @@ async function bench(spec: BenchOptions, budget: TimeBudget): Promise<BenchResul
   let tags = 0;
   while (tags < size.tags && budget.fits(measuringMs)) {
     const from = performance.now();
-    const until = Math.round((size.tags / looks) * (measured.length + 1));
+    const until = Math.round((size.tags / samples) * (measured.length + 1));
     const done = tags;
     tags = await invalidate(items, tags, until, budget);
     const tagsPerSecond = Math.round((tags - done) / ((performance.now() - from) / 1000));
     measured.push({ tags, tagsPerSecond, memoryMib: await memoryOf(cluster) });
-    say(`${tags} tags`);
+    log(`${tags} tags`);
   }
   const after = await measure(items, "after");
-  const there = await withRetries(hasTime, () => items.getMany(keys, { timeoutMs: 10_000 }));
-  const alive = there.filter((item) => item !== undefined).length / keys.length;
+  const found = await withRetries(hasTime, () => items.getMany(keys, { timeoutMs: 10_000 }));
+  const alive = found.filter((item) => item !== undefined).length / keys.length;
   const memory = measured.map(({ memoryMib }) => memoryMib);
   const ratios = {
     alive: rounded(alive),
@@ -82,7 +82,7 @@ async function bench(spec: BenchOptions, budget: TimeBudget): Promise<BenchResul
   };
   return {
     versions: { holdfast: holdfastVersion() },
-    text: [lookTable(measured), "", receiptTable({ before, after }), "", ratioTable(ratios)].join(
+    text: [sampleTable(measured), "", receiptTable({ before, after }), "", ratioTable(ratios)].join(
       "\n",
     ),
     record: {
@@ -116,7 +116,7 @@ async function invalidate(
       );
     }
   };
-  await Promise.all(Array.from({ length: atOnce }, send));
+  await Promise.all(Array.from({ length: concurrency }, send));
   return next;
 }
 
@@ -138,8 +138,12 @@ async function memoryOf(cluster: BenchCluster): Promise<number> {
 
 const right = (head: string) => ({ head, align: "right" as const });
 
-function lookTable(looks: readonly LoadSample[]): string {
-  const cells = looks.map(({ tags, tagsPerSecond, memoryMib }) => [tags, tagsPerSecond, memoryMib]);
+function sampleTable(samples: readonly LoadSample[]): string {
+  const cells = samples.map(({ tags, tagsPerSecond, memoryMib }) => [
+    tags,
+    tagsPerSecond,
+    memoryMib,
+  ]);
   return table(["TAGS", "A SECOND", "LARGEST NODE MiB"].map(right), cells);
 }
 

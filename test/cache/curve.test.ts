@@ -9,7 +9,7 @@ import { curveScales } from "../../src/model/statistics/miss-curve.js";
 import { compare } from "../support/traces/compare-curve.js";
 import { zipf } from "../support/traces/draws.js";
 import { readTrace } from "../support/traces/trace.js";
-import { ledNamespace, PrimaryShards } from "./primary-shards.js";
+import { PrimaryShards, testNamespace } from "./primary-shards.js";
 import { configRecord, deleteRequest, setRequest } from "./requests.js";
 
 const value = new Uint8Array(50);
@@ -30,7 +30,7 @@ function compareAtFourfoldSize(request: (node: PrimaryShards, key: string, at: n
   return { estimated: node.curve().at(-1) ?? 0, real: larger.hits / larger.reads };
 }
 
-const countsOf = ({ engine }: PrimaryShards) => engine.curves.counts().get(ledNamespace);
+const countsOf = ({ engine }: PrimaryShards) => engine.curves.counts().get(testNamespace);
 
 describe("the hit ratio curve", () => {
   it.runIf(existsSync(trace)).each(["adaptive", "lru", "tinylfu"] as const)(
@@ -55,7 +55,7 @@ describe("the hit ratio curve", () => {
       (node, key, at) => {
         const tag = `t${(at / 50) % 10}`;
         if (at % 50 === 0)
-          node.logEverywhere({ kind: "invalidate-tag", namespace: ledNamespace, tag });
+          node.logEverywhere({ kind: "invalidate-tag", namespace: testNamespace, tag });
         node.getOrLoad(key, value, { tags: [`t${key.at(-1)}`] });
       },
     ],
@@ -63,7 +63,7 @@ describe("the hit ratio curve", () => {
       "are flushed",
       (node, key, at) => {
         if (at % 500 === 0)
-          node.logEverywhere({ kind: "invalidate-namespace", namespace: ledNamespace });
+          node.logEverywhere({ kind: "invalidate-namespace", namespace: testNamespace });
         node.getOrLoad(key, value);
       },
     ],
@@ -90,7 +90,7 @@ describe("the hit ratio curve", () => {
   it("counts a repeated read once, and again after a resize", () => {
     const node = new PrimaryShards({ config: { maxBytes: 16_000 } });
     node.read("a");
-    node.shards[0]?.store.uncount(ledNamespace, false);
+    node.shards[0]?.store.uncount(testNamespace, false);
     node.getOrLoad("a", value);
     const once = { reads: 1, misses: 1, sampledReads: 1, simulatedMisses: [1, 1, 1, 1, 1] };
     expect(countsOf(node)).toMatchObject(once);

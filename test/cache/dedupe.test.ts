@@ -39,7 +39,7 @@ describe("a retry", () => {
     expect(increment(primary, "c", 2)).toBe("applied 2");
     expect(increment(primary, "c", 1)).toBe("REPEATED 1");
     const again = incrementRequest("k", { identity: identityOf("c", 1) });
-    expect(primary.evaluate(again)).toMatchObject({ version, reveals: version });
+    expect(primary.evaluate(again)).toMatchObject({ version, dependsOn: version });
     expect(primary.read("k")?.value).toBe("2");
   });
 
@@ -224,14 +224,14 @@ describe("at most once", () => {
           if (primary.store.expiryDue(shardTime(primary.now))) primary.tick();
           const response = increment(primary, client, seq, Math.max(0, seq - 1 - acked));
           const name = `${client}/${seq}`;
-          const [word = "", value] = response.split(" ");
-          if (word === "applied") {
+          const [status = "", value] = response.split(" ");
+          if (status === "applied") {
             expect(applied.has(name), `${name} is applied once`).toBe(false);
             applied.set(name, value ?? "");
-          } else if (word === "REPEATED") {
+          } else if (status === "REPEATED") {
             expect(value).toBe(applied.get(name));
           } else {
-            expect(word).toBe("REQUEST_EXPIRED");
+            expect(status).toBe("REQUEST_EXPIRED");
           }
         }
         expect(primary.read("k")?.value ?? "0").toBe(String(applied.size));

@@ -14,7 +14,7 @@ import {
   invalidateRequest,
   setRequest,
 } from "./requests.js";
-import { type LoneOptions, SingleShard } from "./single-shard.js";
+import { SingleShard, type SingleShardOptions } from "./single-shard.js";
 
 const id = namespaceId(7);
 
@@ -39,8 +39,8 @@ function outcomeOf(evaluation: Evaluation): string | number {
   return evaluation.outcome.value || evaluation.outcome.status;
 }
 
-class Shop extends SingleShard {
-  constructor(options: LoneOptions = {}) {
+class WriteBehindShard extends SingleShard {
+  constructor(options: SingleShardOptions = {}) {
     super({ config: { config: { eviction: "lru" } }, ...options });
   }
 
@@ -80,119 +80,125 @@ class Shop extends SingleShard {
 
 describe("a dirty item", () => {
   it("survives expiry, invalidation and eviction until it is flushed", () => {
-    const shop = new Shop({ config: { shareBytes: 2000, config: { eviction: "lru" } } });
-    shop.send(set("a", "1", { ttl: 10 }));
-    shop.send(set("b", "1"));
-    shop.send(remove("gone"));
-    shop.now += 1000;
-    shop.tick();
-    for (let i = 0; i < 60; i++) shop.send(setRequest(`other-${i}`, "v".repeat(40)));
-    expect(shop.valueAt("a")).toBe("1");
-    shop.send(deleteRequest("b"));
-    shop.send({ ...invalidateRequest([]), soft: true });
-    shop.send(invalidateRequest([]));
-    shop.store.sweep(sequence(shop.last), 10_000);
-    expect(["a", "b", "gone"].map((key) => shop.valueAt(key))).toEqual(["1", "1", "negative"]);
-    const copied = shop.present(["a", "b", "gone"]);
+    const shard = new WriteBehindShard({
+      config: { shareBytes: 2000, config: { eviction: "lru" } },
+    });
+    shard.send(set("a", "1", { ttl: 10 }));
+    shard.send(set("b", "1"));
+    shard.send(remove("gone"));
+    shard.now += 1000;
+    shard.tick();
+    for (let i = 0; i < 60; i++) shard.send(setRequest(`other-${i}`, "v".repeat(40)));
+    expect(shard.valueAt("a")).toBe("1");
+    shard.send(deleteRequest("b"));
+    shard.send({ ...invalidateRequest([]), soft: true });
+    shard.send(invalidateRequest([]));
+    shard.store.sweep(sequence(shard.last), 10_000);
+    expect(["a", "b", "gone"].map((key) => shard.valueAt(key))).toEqual(["1", "1", "negative"]);
+    const copied = shard.present(["a", "b", "gone"]);
     expect(copied).toEqual(["a", "b", "gone"]);
-    shop.clean();
-    expect(["a", "b", "gone"].map((key) => shop.valueAt(key))).toEqual(["miss", "miss", "miss"]);
+    shard.clean();
+    expect(["a", "b", "gone"].map((key) => shard.valueAt(key))).toEqual(["miss", "miss", "miss"]);
   });
 
   it("survives a reduction of the namespace's budget", () => {
-    const shop = new Shop({ config: { shareBytes: 2000, config: { eviction: "lru" } } });
-    shop.send(set("a", "1"));
-    shop.send(setRequest("b", "1"));
-    shop.configure({ shareBytes: 10, version: 11, config: { eviction: "lru" } });
-    for (const record of shop.store.overflow(10)) shop.log(record);
-    expect(shop.present(["a", "b"])).toEqual(["a"]);
+    const shard = new WriteBehindShard({
+      config: { shareBytes: 2000, config: { eviction: "lru" } },
+    });
+    shard.send(set("a", "1"));
+    shard.send(setRequest("b", "1"));
+    shard.configure({ shareBytes: 10, version: 11, config: { eviction: "lru" } });
+    for (const record of shard.store.overflow(10)) shard.log(record);
+    expect(shard.present(["a", "b"])).toEqual(["a"]);
   });
 
   it("keeps its TTL after the flush, and ignores a delete older than its last write", () => {
-    const shop = new Shop();
-    shop.send(set("a", "1", { ttl: 10 }));
-    shop.send(deleteRequest("a"));
-    shop.send(set("a", "2", { ttl: 10 }));
-    shop.clean();
-    expect(shop.valueAt("a")).toBe("2");
-    shop.send(set("b", "1"));
-    shop.send(deleteRequest("b"));
-    shop.clean();
-    expect(shop.valueAt("b")).toBe("miss");
-    shop.now += 11;
-    expect(shop.valueAt("a")).toBe("miss");
+    const shard = new WriteBehindShard();
+    shard.send(set("a", "1", { ttl: 10 }));
+    shard.send(deleteRequest("a"));
+    shard.send(set("a", "2", { ttl: 10 }));
+    shard.clean();
+    expect(shard.valueAt("a")).toBe("2");
+    shard.send(set("b", "1"));
+    shard.send(deleteRequest("b"));
+    shard.clean();
+    expect(shard.valueAt("b")).toBe("miss");
+    shard.now += 11;
+    expect(shard.valueAt("a")).toBe("miss");
   });
 
   it("is clean only when its last write is flushed, and keeps its queue position", () => {
-    const shop = new Shop();
-    shop.send(set("hot", "1"));
-    const since = shop.now;
-    const [first] = shop.store.dirty(id);
-    shop.now += 5;
-    shop.send(set("other", "1"));
-    shop.send(set("hot", "2"));
+    const shard = new WriteBehindShard();
+    shard.send(set("hot", "1"));
+    const since = shard.now;
+    const [first] = shard.store.dirty(id);
+    shard.now += 5;
+    shard.send(set("other", "1"));
+    shard.send(set("hot", "2"));
     const items = [{ key: utf8("hot"), version: first?.version ?? sequence(0) }];
-    shop.log({ kind: "clean", namespace: id, items, isDropped: false });
-    expect(shop.dirtyKeys()).toBe("hot other");
-    expect([...shop.store.dirty(id)][0]).toMatchObject({ since, version: shop.last - 1 });
-    shop.clean();
-    expect(shop.store.hasDirty()).toBe(false);
+    shard.log({ kind: "clean", namespace: id, items, isDropped: false });
+    expect(shard.dirtyKeys()).toBe("hot other");
+    expect([...shard.store.dirty(id)][0]).toMatchObject({ since, version: shard.last - 1 });
+    shard.clean();
+    expect(shard.store.hasDirty()).toBe(false);
   });
 
   it("is not overwritten by plain writes or earlier loads", () => {
-    const shop = new Shop();
-    const stamp = shop.last;
-    const lease = shop.lease("a");
-    shop.send(set("a", "new"));
-    expect(shop.refusal(setRequest("a", "plain"))).toContain("ORIGIN_BUSY");
-    expect(outcomeOf(shop.send(setRequest("a", "old", { loadStamp: stamp })))).toBe(
+    const shard = new WriteBehindShard();
+    const stamp = shard.last;
+    const lease = shard.lease("a");
+    shard.send(set("a", "new"));
+    expect(shard.refusal(setRequest("a", "plain"))).toContain("ORIGIN_BUSY");
+    expect(outcomeOf(shard.send(setRequest("a", "old", { loadStamp: stamp })))).toBe(
       "CONDITION_NOT_MET",
     );
-    expect(outcomeOf(shop.send(fillRequest("a", lease)))).toBe("CONDITION_NOT_MET");
-    shop.clean();
-    expect(outcomeOf(shop.send(setRequest("a", "old", { loadStamp: stamp })))).toBe(
+    expect(outcomeOf(shard.send(fillRequest("a", lease)))).toBe("CONDITION_NOT_MET");
+    shard.clean();
+    expect(outcomeOf(shard.send(setRequest("a", "old", { loadStamp: stamp })))).toBe(
       "CONDITION_NOT_MET",
     );
-    expect(shop.valueAt("a")).toBe("new");
+    expect(shard.valueAt("a")).toBe("new");
   });
 
   it("is removed when an operator discards it", () => {
-    const shop = new Shop();
-    shop.send(set("a", "1"));
-    const items = [{ key: utf8("a"), version: sequence(shop.last) }];
-    shop.log({ kind: "clean", namespace: id, items, isDropped: true });
-    expect(shop.valueAt("a")).toBe("miss");
-    expect(shop.store.hasDirty()).toBe(false);
+    const shard = new WriteBehindShard();
+    shard.send(set("a", "1"));
+    const items = [{ key: utf8("a"), version: sequence(shard.last) }];
+    shard.log({ kind: "clean", namespace: id, items, isDropped: true });
+    expect(shard.valueAt("a")).toBe("miss");
+    expect(shard.store.hasDirty()).toBe(false);
   });
 
   it("is rejected when half of the shard's budget is already dirty", () => {
-    const shop = new Shop({ config: { shareBytes: 2000, config: { eviction: "lru" } } });
+    const shard = new WriteBehindShard({
+      config: { shareBytes: 2000, config: { eviction: "lru" } },
+    });
     let stored = 0;
-    while (outcomeOf(shop.send(set(`${stored}`, "v".repeat(50)))) === "STORED") stored++;
-    expect(shop.refusal(set("one more", "v".repeat(50)))).toContain("ORIGIN_BUSY");
-    expect(shop.stats()?.bytes).toBeGreaterThan(800);
-    expect(shop.stats()?.bytes).toBeLessThanOrEqual(1000);
+    while (outcomeOf(shard.send(set(`${stored}`, "v".repeat(50)))) === "STORED") stored++;
+    expect(shard.refusal(set("one more", "v".repeat(50)))).toContain("ORIGIN_BUSY");
+    expect(shard.stats()?.bytes).toBeGreaterThan(800);
+    expect(shard.stats()?.bytes).toBeLessThanOrEqual(1000);
     // Changing an item that is already dirty needs no extra space.
-    expect(outcomeOf(shop.send(set("0", "w".repeat(50))))).toBe("STORED");
-    shop.clean();
-    expect(outcomeOf(shop.send(set("one more", "v".repeat(50))))).toBe("STORED");
+    expect(outcomeOf(shard.send(set("0", "w".repeat(50))))).toBe("STORED");
+    shard.clean();
+    expect(outcomeOf(shard.send(set("one more", "v".repeat(50))))).toBe("STORED");
   });
 
   it("stays dirty after a table import and a shard split", () => {
-    const shop = new Shop();
+    const shard = new WriteBehindShard();
     const keys = ["a", "b", "c", "d", "e", "f"];
-    for (const key of keys) shop.send(set(key, "1"));
-    shop.log({ kind: "fence", namespace: id });
-    const replica = new Shop();
-    replica.store.importTables(shop.store.exportTables());
-    replica.store.seed(shop.store.walk(0, 1_000_000).items);
-    expect(replica.dirtyKeys()).toBe(shop.dirtyKeys());
-    expect(replica.digest()).toBe(shop.digest());
+    for (const key of keys) shard.send(set(key, "1"));
+    shard.log({ kind: "fence", namespace: id });
+    const replica = new WriteBehindShard();
+    replica.store.importTables(shard.store.exportTables());
+    replica.store.seed(shard.store.walk(0, 1_000_000).items);
+    expect(replica.dirtyKeys()).toBe(shard.dirtyKeys());
+    expect(replica.digest()).toBe(shard.digest());
     const upper = { lo: slot(8192), hi: slot(16_383) };
     const parts = [{ shard: shardId(1), slots: upper }];
-    const [half] = shop.engine.fork(shardId(0), { lo: slot(0), hi: slot(8191) }, parts);
+    const [half] = shard.engine.fork(shardId(0), { lo: slot(0), hi: slot(8191) }, parts);
     const isUpper = (key: string) => slotOfText(key) >= 8192;
-    expect(shop.dirtyKeys()).toBe(keys.filter((key) => !isUpper(key)).join(" "));
+    expect(shard.dirtyKeys()).toBe(keys.filter((key) => !isUpper(key)).join(" "));
     expect([...(half?.dirty(id) ?? [])]).toHaveLength(keys.filter(isUpper).length);
     expect(half?.isFenced(id)).toBe(true);
   });
@@ -200,35 +206,35 @@ describe("a dirty item", () => {
 
 describe("a read-modify-write", () => {
   it("waits until the origin's value is loaded", () => {
-    const shop = new Shop();
-    expect(outcomeOf(shop.send(add("a")))).toBe("UNREAD");
-    shop.log({ kind: "fence", namespace: id });
-    expect(outcomeOf(shop.send(add("a")))).toBe("UNREAD");
-    shop.load("a", undefined);
-    expect(outcomeOf(shop.send(add("a")))).toBe(11);
-    shop.load("b", "5");
-    expect(outcomeOf(shop.send(add("b", { identity: identityOf("c", 1) })))).toBe(6);
-    expect(outcomeOf(shop.send(add("b", { identity: identityOf("c", 1) })))).toBe("REPEATED");
-    expect(shop.valueAt("b")).toBe("6");
+    const shard = new WriteBehindShard();
+    expect(outcomeOf(shard.send(add("a")))).toBe("UNREAD");
+    shard.log({ kind: "fence", namespace: id });
+    expect(outcomeOf(shard.send(add("a")))).toBe("UNREAD");
+    shard.load("a", undefined);
+    expect(outcomeOf(shard.send(add("a")))).toBe(11);
+    shard.load("b", "5");
+    expect(outcomeOf(shard.send(add("b", { identity: identityOf("c", 1) })))).toBe(6);
+    expect(outcomeOf(shard.send(add("b", { identity: identityOf("c", 1) })))).toBe("REPEATED");
+    expect(shard.valueAt("b")).toBe("6");
     const absent = { kind: "set", value: utf8("1"), condition: { kind: "if-absent" } } as const;
-    expect(outcomeOf(shop.send(writeBehindRequest("b", absent)))).toBe("CONDITION_NOT_MET");
-    expect(outcomeOf(shop.send(writeBehindRequest("c", absent)))).toBe("UNREAD");
-    shop.send(remove("b"));
-    expect(outcomeOf(shop.send(writeBehindRequest("b", absent)))).toBe("STORED");
+    expect(outcomeOf(shard.send(writeBehindRequest("b", absent)))).toBe("CONDITION_NOT_MET");
+    expect(outcomeOf(shard.send(writeBehindRequest("c", absent)))).toBe("UNREAD");
+    shard.send(remove("b"));
+    expect(outcomeOf(shard.send(writeBehindRequest("b", absent)))).toBe("STORED");
   });
 
   it("ignores values loaded before the fence", () => {
-    const shop = new Shop();
-    shop.load("a", "5");
-    expect(outcomeOf(shop.send(add("a")))).toBe("UNREAD");
-    shop.log({ kind: "fence", namespace: id });
-    expect(shop.valueAt("a")).toBe("miss");
-    shop.load("a", "5");
-    expect(outcomeOf(shop.send(add("a")))).toBe(6);
-    shop.clean();
+    const shard = new WriteBehindShard();
+    shard.load("a", "5");
+    expect(outcomeOf(shard.send(add("a")))).toBe("UNREAD");
+    shard.log({ kind: "fence", namespace: id });
+    expect(shard.valueAt("a")).toBe("miss");
+    shard.load("a", "5");
+    expect(outcomeOf(shard.send(add("a")))).toBe(6);
+    shard.clean();
     // The promoted replica may lack writes that were in flight to the origin.
-    shop.log({ kind: "distrust", namespaces: [id] });
-    shop.load("a", "5");
-    expect(outcomeOf(shop.send(add("a")))).toBe("UNREAD");
+    shard.log({ kind: "distrust", namespaces: [id] });
+    shard.load("a", "5");
+    expect(outcomeOf(shard.send(add("a")))).toBe("UNREAD");
   });
 });

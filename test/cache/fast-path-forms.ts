@@ -22,7 +22,7 @@ export function asReceived(sequence: Sequence, time: ShardTime, record: DataReco
 }
 
 /** The records that the fast path produces for a request, or undefined if it declines. */
-export function decidedPlainly(
+export function decideOnFastPath(
   store: ShardStore,
   request: MutationRequest,
   { now, last }: EvaluationContext,
@@ -37,7 +37,7 @@ export function decidedPlainly(
 }
 
 /** Like {@link ShardStore.read}, but uses the fast path where possible. */
-export function readPlainly(
+export function readOnFastPath(
   store: ShardStore,
   { namespace, key, time }: { namespace: NamespaceId; key: Uint8Array; time: ShardTime },
   out: ReadResult,

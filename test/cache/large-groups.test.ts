@@ -8,7 +8,7 @@ import { type DataRecord, groupSlice } from "../../src/model/data-record.js";
 import { namespaceId, sequence, shardId, shardTime } from "../../src/model/ids.js";
 import type { StepItems } from "../../src/model/step.js";
 import { setRequest } from "./requests.js";
-import { type LoneOptions, SingleShard } from "./single-shard.js";
+import { SingleShard, type SingleShardOptions } from "./single-shard.js";
 
 const namespace = namespaceId(7);
 const count = 2 * groupSlice.items;
@@ -16,7 +16,7 @@ const names = Array.from({ length: count }, (_, at) => `{k}${at}`);
 const lastName = `{k}${count - 1}`;
 const persistent = { ttl: "none", tags: [] } as const;
 
-function shardWith(options: LoneOptions = {}): SingleShard {
+function shardWith(options: SingleShardOptions = {}): SingleShard {
   const shard = new SingleShard(options);
   shard.recordsPerCheck = Number.POSITIVE_INFINITY;
   return shard;

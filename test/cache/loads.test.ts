@@ -82,7 +82,7 @@ describe("a load lease", () => {
     expect(shard.fill("late", late)).toBe("STORED");
   });
 
-  const killers: [string, (shard: LoadingShard) => unknown][] = [
+  const revocations: [string, (shard: LoadingShard) => unknown][] = [
     ["a set", (shard) => shard.send(setRequest("k", "v"))],
     ["an increment", (shard) => shard.send(incrementRequest("k"))],
     ["a delete", (shard) => shard.send(deleteRequest("k"))],
@@ -90,10 +90,10 @@ describe("a load lease", () => {
     ["an invalidation of the value's tag", (shard) => shard.send(invalidateRequest(["t"]))],
     ["a failover", (shard) => shard.log({ kind: "leases-end" })],
   ];
-  it.each(killers)("is revoked by %s, and the next caller gets a new one", (_, kill) => {
+  it.each(revocations)("is revoked by %s, and the next caller gets a new one", (_, revoke) => {
     const shard = new LoadingShard();
     const lease = shard.lease("k");
-    kill(shard);
+    revoke(shard);
     const before = shard.read("k")?.value;
     expect(shard.fill("k", lease, { tags: ["t"] })).toBe("CONDITION_NOT_MET");
     expect(shard.read("k")?.value).toBe(before);
@@ -158,8 +158,8 @@ describe("a loaded value", () => {
 
   it("can be a negative entry, which lasts until it expires or the key is written", () => {
     const shard = new LoadingShard();
-    const nothing = { loaded: { kind: "not-found" }, ttlJitterPct: 0 } as const;
-    for (const key of ["a", "b"]) shard.fill(key, shard.lease(key), nothing);
+    const notFound = { loaded: { kind: "not-found" }, ttlJitterPct: 0 } as const;
+    for (const key of ["a", "b"]) shard.fill(key, shard.lease(key), notFound);
     expect([shard.stale("a"), shard.stale("b")]).toEqual(["negative", "negative"]);
     expect(shard.read("a")).toBeUndefined();
     expect(shard.send(setRequest("a", "v", { condition: { kind: "if-absent" } })).kind).toBe(
@@ -167,7 +167,7 @@ describe("a loaded value", () => {
     );
     expect(shard.read("a")?.value).toBe("v");
     expect(shard.send(incrementRequest("b"))).toMatchObject({ outcome: { value: 1 } });
-    shard.fill("c", shard.lease("c"), nothing);
+    shard.fill("c", shard.lease("c"), notFound);
     shard.now += 1000;
     expect(shard.stale("c")).toBe("miss");
   });

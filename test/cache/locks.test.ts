@@ -53,7 +53,7 @@ function primary() {
     run,
   });
   /** Returns the responses that the request causes, its own first. */
-  const ask = (owner: string, desired: Partial<LockRequest> = {}, waitMs = 0) => {
+  const send = (owner: string, desired: Partial<LockRequest> = {}, waitMs = 0) => {
     const query = {
       kind: "lock",
       owner,
@@ -68,18 +68,18 @@ function primary() {
     waits.serve();
     return responses.splice(0);
   };
-  const pass = (ms: number) => {
+  const advance = (ms: number) => {
     shard.now += ms;
     waits.tick(shard.now as Instant);
     return responses.splice(0);
   };
   const holds = (owner: string, request?: Partial<LockRequest>) =>
-    (ask(owner, request)[0]?.fenceToken ?? 0) > 0;
-  return { shard, counts, ask, pass, holds };
+    (send(owner, request)[0]?.fenceToken ?? 0) > 0;
+  return { shard, counts, send, advance, holds };
 }
 
 it("stores the queue as the list that earlier releases read", () => {
-  const released = message(list(struct({ owner: text(), until: counter() })));
+  const legacy = message(list(struct({ owner: text(), until: counter() })));
   const packed = message(LockWaiters.shape);
   const owner = fc.constantFrom("a", "ab", "b", "ü".repeat(64));
   const change = fc.tuple(fc.constantFrom("put", "put", "remove", "expire"), owner, fc.nat());
@@ -98,7 +98,7 @@ it("stores the queue as the list that earlier releases read", () => {
         queue = queue.unexpired(until);
         for (const [name, expiry] of model) if (expiry <= until) model.delete(name);
       }
-      const bytes = released.encode([...model].map(([owner, until]) => ({ owner, until })));
+      const bytes = legacy.encode([...model].map(([owner, until]) => ({ owner, until })));
       expect(packed.encode(queue)).toEqual(bytes);
       queue = packed.decode(bytes);
     }
@@ -107,15 +107,15 @@ it("stores the queue as the list that earlier releases read", () => {
 });
 
 it("wakes only the next waiter, in whatever order the waiters blocked", () => {
-  const { ask, holds, counts } = primary();
+  const { send, holds, counts } = primary();
   const owners = Array.from({ length: 100 }, (_, index) => `${index}`);
-  for (const owner of owners) ask(owner);
+  for (const owner of owners) send(owner);
   // The first waiter renews every queue entry before it blocks.
-  ask("1");
-  for (const owner of owners.slice(1).reverse()) expect(ask(owner, {}, 60_000)).toEqual([]);
+  send("1");
+  for (const owner of owners.slice(1).reverse()) expect(send(owner, {}, 60_000)).toEqual([]);
   counts.evaluations = 0;
   for (const [previous, owner] of owners.slice(1).entries()) {
-    const [, ...woken] = ask(`${previous}`, { want: "leave" });
+    const [, ...woken] = send(`${previous}`, { want: "leave" });
     expect(woken).toMatchObject([{ owner, ahead: 0, fenceToken: 0 }]);
     expect(holds(owner)).toBe(true);
   }
@@ -123,21 +123,21 @@ it("wakes only the next waiter, in whatever order the waiters blocked", () => {
 });
 
 it("wakes a waiter when the holder expires, and before it would lose its place", () => {
-  const { ask, pass } = primary();
-  for (const owner of ["a", "b", "c"]) ask(owner);
-  for (const owner of ["b", "c"]) ask(owner, {}, 60_000);
-  expect(pass(999)).toEqual([]);
-  expect(pass(1)).toMatchObject([{ owner: "b", ahead: 0 }]);
-  expect(pass(1500)).toMatchObject([{ owner: "c", ahead: 1 }]);
+  const { send, advance } = primary();
+  for (const owner of ["a", "b", "c"]) send(owner);
+  for (const owner of ["b", "c"]) send(owner, {}, 60_000);
+  expect(advance(999)).toEqual([]);
+  expect(advance(1)).toMatchObject([{ owner: "b", ahead: 0 }]);
+  expect(advance(1500)).toMatchObject([{ owner: "c", ahead: 1 }]);
 });
 
 it("renews a long queue with few writes, and drops its dead waiters together", () => {
-  const { shard, ask, pass, holds } = primary();
+  const { shard, send, advance, holds } = primary();
   const owners = Array.from({ length: 100 }, (_, index) => `${index}`);
   const poll = (live: readonly string[], seconds: number): void => {
     for (let second = 0; second < seconds; second += 2) {
-      for (const owner of live) ask(owner, { ttlMs: 10_000 });
-      pass(2000);
+      for (const owner of live) send(owner, { ttlMs: 10_000 });
+      advance(2000);
     }
   };
   poll(owners, 2);
@@ -145,27 +145,27 @@ it("renews a long queue with few writes, and drops its dead waiters together", (
   poll(owners, 40);
   // The holder and the first waiter write at most once in each round.
   expect(shard.last - before).toBeLessThanOrEqual(40);
-  expect(ask("99")).toMatchObject([{ ahead: 99 }]);
+  expect(send("99")).toMatchObject([{ ahead: 99 }]);
   poll(["99", "98"], 16);
   expect([holds("99"), holds("98")]).toEqual([false, true]);
 });
 
 it("lets a caller take the lock again under the same name", () => {
-  const { ask, holds } = primary();
+  const { send, holds } = primary();
   for (let job = 0; job < 3; job++) {
     expect(holds("worker")).toBe(true);
-    ask("worker", { want: "leave", ttlMs: 0 });
+    send("worker", { want: "leave", ttlMs: 0 });
   }
 });
 
 it.each([false, true])("keeps a held lock through a flush, and nothing else (soft: %s)", (soft) => {
-  const { shard, holds, pass } = primary();
+  const { shard, holds, advance } = primary();
   expect(holds("a")).toBe(true);
   shard.send(setRequest("plain", "v", { ttl: 60_000 }));
   shard.send({ ...invalidateRequest([]), soft });
   shard.store.sweep(sequence(shard.last), 1000);
   expect(shard.read("plain")).toBeUndefined();
   expect([holds("b"), holds("a", { want: "renew" })]).toEqual([false, true]);
-  pass(1000);
+  advance(1000);
   expect(holds("b")).toBe(true);
 });

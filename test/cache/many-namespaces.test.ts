@@ -60,23 +60,23 @@ describe("an unused namespace", () => {
 describe("replicas of which only one served reads", () => {
   /** Two replicas with the same records. Every namespace of the first has been accessed. */
   function replicaPair() {
-    const [read, quiet] = [new SingleShard(), new SingleShard()] as const;
+    const [read, unread] = [new SingleShard(), new SingleShard()] as const;
     const log = (...records: Parameters<SingleShard["log"]>[0][]) => {
-      for (const record of records) for (const replica of [read, quiet]) replica.log(record);
+      for (const record of records) for (const replica of [read, unread]) replica.log(record);
     };
     const readAll = () => {
       for (const { id } of read.store.namespaces()) read.read("k", id);
     };
     const expectEqual = () => {
-      expect(read.store.exportTables()).toEqual(quiet.store.exportTables());
-      expect(read.store.digest(shardTime(1000))).toBe(quiet.store.digest(shardTime(1000)));
+      expect(read.store.exportTables()).toEqual(unread.store.exportTables());
+      expect(read.store.digest(shardTime(1000))).toBe(unread.store.digest(shardTime(1000)));
     };
     log(namespaceRecord(1), namespaceRecord(2), namespaceRecord(3));
-    return { read, quiet, log, readAll, expectEqual };
+    return { read, unread, log, readAll, expectEqual };
   }
 
   it("have equal tables, whatever happens to the namespace next", () => {
-    const { quiet, log, readAll, expectEqual } = replicaPair();
+    const { unread, log, readAll, expectEqual } = replicaPair();
     readAll();
     expectEqual();
     log({ kind: "invalidate-namespace", namespace: namespaceId(101) });
@@ -87,39 +87,39 @@ describe("replicas of which only one served reads", () => {
     expectEqual();
     log({ kind: "drop", namespace: namespaceId(103), version: 12 });
     expectEqual();
-    expect(quiet.store.namespaces().map(({ name }) => name)).toEqual(["n", "n1", "n2"]);
+    expect(unread.store.namespaces().map(({ name }) => name)).toEqual(["n", "n1", "n2"]);
   });
 
   it("reject the same late fill after an invalidation that matched nothing", () => {
-    const { read, quiet, log, readAll } = replicaPair();
+    const { read, unread, log, readAll } = replicaPair();
     readAll();
     const loadStamp = read.last;
     log({ kind: "invalidate-namespace", namespace: namespaceId(101) });
     const late = setRequest("k", "old", { namespace: "n1", loadStamp: sequence(loadStamp) });
-    for (const replica of [read, quiet]) {
+    for (const replica of [read, unread]) {
       expect(replica.evaluate(late)).toMatchObject({ status: "CONDITION_NOT_MET" });
     }
   });
 
   it("behave identically after importing either's tables", () => {
-    const { read, quiet, readAll } = replicaPair();
+    const { read, unread, readAll } = replicaPair();
     readAll();
     const [a, b] = [new SingleShard(), new SingleShard()] as const;
     a.store.importTables(read.store.exportTables());
-    b.store.importTables(quiet.store.exportTables());
-    expect(a.store.exportTables()).toEqual(quiet.store.exportTables());
-    expect(b.store.exportTables()).toEqual(quiet.store.exportTables());
+    b.store.importTables(unread.store.exportTables());
+    expect(a.store.exportTables()).toEqual(unread.store.exportTables());
+    expect(b.store.exportTables()).toEqual(unread.store.exportTables());
   });
 
   it("count the same invalidations", () => {
-    const { read, quiet, log, readAll } = replicaPair();
+    const { read, unread, log, readAll } = replicaPair();
     log({ kind: "invalidate-namespace", namespace: namespaceId(101) });
     readAll();
     log({ kind: "invalidate-namespace", namespace: namespaceId(101) });
     const invalidationCount = (replica: SingleShard) =>
       replica.store.stats().find(({ name }) => name === "n1")?.invalidations;
     expect(invalidationCount(read)).toBe(2);
-    expect(invalidationCount(quiet)).toBe(2);
+    expect(invalidationCount(unread)).toBe(2);
   });
 });
 

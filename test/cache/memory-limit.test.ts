@@ -46,147 +46,147 @@ describe("allowanceFor", () => {
 });
 
 /** Applies records without checking every invariant after each. */
-function apply(lone: SingleShard, records: readonly DataRecord[]): void {
+function apply(shard: SingleShard, records: readonly DataRecord[]): void {
   for (const record of records) {
-    lone.store.apply(sequence(++lone.last), record, shardTime(lone.now));
+    shard.store.apply(sequence(++shard.last), record, shardTime(shard.now));
   }
 }
 
 /** Runs many writes, and returns the rejections. */
-function fill(lone: SingleShard, count: number, bytesMax: number): string[] {
+function fill(shard: SingleShard, count: number, bytesMax: number): string[] {
   const refusals: string[] = [];
   for (let i = 0; i < count; i++) {
-    if (i % 250 === 0) lone.store.allow(lone.engine.allowance(false));
-    const evaluation = lone.evaluate(setRequest(`key-${i}`, "v".repeat((i * 7) % bytesMax)));
+    if (i % 250 === 0) shard.store.allow(shard.engine.allowance(false));
+    const evaluation = shard.evaluate(setRequest(`key-${i}`, "v".repeat((i * 7) % bytesMax)));
     if (evaluation.kind === "refuse") refusals.push(evaluation.message);
-    if (evaluation.kind === "apply") apply(lone, evaluation.records);
+    if (evaluation.kind === "apply") apply(shard, evaluation.records);
   }
-  lone.store.checkInvariants();
+  shard.store.checkInvariants();
   return refusals;
 }
 
 describe("an engine with a memory limit", () => {
   it("accepts every write and stays within the limit despite a larger budget", () => {
     const memory = { bytesMax: 8 * mib, pageBytes: 16_384 };
-    const lone = new SingleShard({ config: { shareBytes: 24 * mib }, memory });
-    expect(fill(lone, 60_000, 700)).toEqual([]);
-    expect(lone.engine.bytesHeld()).toBeLessThanOrEqual(memory.bytesMax);
-    expect(lone.engine.bytesUsed()).toBeGreaterThan(memory.bytesMax / 2);
+    const shard = new SingleShard({ config: { shareBytes: 24 * mib }, memory });
+    expect(fill(shard, 60_000, 700)).toEqual([]);
+    expect(shard.engine.bytesHeld()).toBeLessThanOrEqual(memory.bytesMax);
+    expect(shard.engine.bytesUsed()).toBeGreaterThan(memory.bytesMax / 2);
   });
 
   it("compacts only as much as a write needs", () => {
     const memory = { bytesMax: 4 * mib, pageBytes: 16_384 };
-    const lone = new SingleShard({ config: { shareBytes: 4 * mib }, memory });
+    const shard = new SingleShard({ config: { shareBytes: 4 * mib }, memory });
     const put = (key: string, bytes: number) => {
-      const evaluation = lone.evaluate(setRequest(key, "v".repeat(bytes)));
+      const evaluation = shard.evaluate(setRequest(key, "v".repeat(bytes)));
       expect(evaluation.kind).toBe("apply");
-      if (evaluation.kind === "apply") apply(lone, evaluation.records);
+      if (evaluation.kind === "apply") apply(shard, evaluation.records);
     };
     for (let i = 0; i < 36_000; i++) put(`key-${i}`, 50);
     const deletion = (i: number): DataRecord => {
       return { kind: "delete", namespace: namespaceId(7), key: utf8(`key-${i}`) };
     };
-    for (let i = 0; i < 36_000; i++) if (i % 3 > 0) apply(lone, [deletion(i)]);
+    for (let i = 0; i < 36_000; i++) if (i % 3 > 0) apply(shard, [deletion(i)]);
     const max = memory.bytesMax - memory.pageBytes;
-    for (let i = 0; i < 1000 && lone.engine.bytesHeld() <= max; i++) put(`large-${i}`, 1000);
+    for (let i = 0; i < 1000 && shard.engine.bytesHeld() <= max; i++) put(`large-${i}`, 1000);
     for (let i = 0; i < 20; i++) put(`late-${i}`, 1000);
     let steps = 0;
-    while (lone.engine.maintain()) steps++;
+    while (shard.engine.maintain()) steps++;
     expect(steps).toBeGreaterThan(50);
-    lone.store.checkInvariants();
+    shard.store.checkInvariants();
   });
 
   it("evicts nothing while compaction can reclaim fragmented memory", () => {
     const memory = { bytesMax: 16 * mib, pageBytes: 16_384 };
-    const lone = new SingleShard({ config: { shareBytes: 0.88 * 16 * mib }, memory });
+    const shard = new SingleShard({ config: { shareBytes: 0.88 * 16 * mib }, memory });
     const put = (key: string, bytes: number) => {
-      const evaluation = lone.evaluate(setRequest(key, "v".repeat(bytes)));
+      const evaluation = shard.evaluate(setRequest(key, "v".repeat(bytes)));
       expect(evaluation.kind).toBe("apply");
-      if (evaluation.kind === "apply") apply(lone, evaluation.records);
+      if (evaluation.kind === "apply") apply(shard, evaluation.records);
     };
     const count = 50_000;
     for (let i = 0; i < count; i++) put(`key-${i}`, 200);
     for (let i = 0; i < count; i++) {
       const key = utf8(`key-${i}`);
-      if (i % 4 > 0) apply(lone, [{ kind: "delete", namespace: namespaceId(7), key }]);
+      if (i % 4 > 0) apply(shard, [{ kind: "delete", namespace: namespaceId(7), key }]);
     }
     for (let i = 0; i < 4000; i++) {
-      if (i % 50 === 0) lone.store.allow(lone.engine.allowance(false));
+      if (i % 50 === 0) shard.store.allow(shard.engine.allowance(false));
       put(`larger-${i}`, 2000);
-      apply(lone, lone.store.overflow(100));
+      apply(shard, shard.store.overflow(100));
     }
-    expect(lone.store.stats()[0]?.items).toBe(count / 4 + 4000);
+    expect(shard.store.stats()[0]?.items).toBe(count / 4 + 4000);
   });
 
   it("lets a shard use memory that another does not need", () => {
     const memory = { bytesMax: 2 * mib, pageBytes: 16_384 };
-    const lone = new SingleShard({ config: { shareBytes: 2 * mib }, memory });
-    fill(lone, 2000, 700);
-    const other = lone.engine.open(shardId(9));
-    other.importTables(lone.store.exportTables());
-    other.seed(lone.store.walk(0, mib).items);
-    fill(lone, 5000, 700);
-    const shared = lone.engine.allowance(false);
-    const usedBefore = lone.store.stats()[0]?.bytes ?? 0;
-    lone.engine.drop(shardId(9));
-    while (lone.engine.maintain());
-    fill(lone, 30_000, 700);
+    const shard = new SingleShard({ config: { shareBytes: 2 * mib }, memory });
+    fill(shard, 2000, 700);
+    const other = shard.engine.open(shardId(9));
+    other.importTables(shard.store.exportTables());
+    other.seed(shard.store.walk(0, mib).items);
+    fill(shard, 5000, 700);
+    const shared = shard.engine.allowance(false);
+    const usedBefore = shard.store.stats()[0]?.bytes ?? 0;
+    shard.engine.drop(shardId(9));
+    while (shard.engine.maintain());
+    fill(shard, 30_000, 700);
     expect(shared).toBeLessThan(0.8);
-    expect(lone.store.stats()[0]?.bytes).toBeGreaterThan(usedBefore * 1.05);
+    expect(shard.store.stats()[0]?.bytes).toBeGreaterThan(usedBefore * 1.05);
   });
 });
 
 it("keeps its capacity when the replica that exhausted the memory is dropped", () => {
   const memory = { bytesMax: mib, pageBytes: 4096 };
-  const lone = new SingleShard({ config: { shareBytes: 4 * mib }, memory });
+  const shard = new SingleShard({ config: { shareBytes: 4 * mib }, memory });
   for (let i = 0; i < 1200; i++) {
-    const evaluation = lone.evaluate(setRequest(`key-${i}`, "v".repeat(900)));
-    if (evaluation.kind === "apply") apply(lone, evaluation.records);
+    const evaluation = shard.evaluate(setRequest(`key-${i}`, "v".repeat(900)));
+    if (evaluation.kind === "apply") apply(shard, evaluation.records);
   }
-  lone.engine.drop(lone.store.shard);
-  for (const ms of [0, 250]) expect(lone.engine.capacity(ms, mib)).toBeGreaterThan(0.7 * mib);
+  shard.engine.drop(shard.store.shard);
+  for (const ms of [0, 250]) expect(shard.engine.capacity(ms, mib)).toBeGreaterThan(0.7 * mib);
 });
 
 it("lowers budgets, down to a quarter, to fit an incoming replica", () => {
   const memory = { bytesMax: 8 * mib, pageBytes: 65_536 };
-  const lone = new SingleShard({ config: { shareBytes: 2 * mib }, memory });
-  fill(lone, 1000, 700);
-  expect(lone.engine.allowance(false)).toBe(1);
-  const parts = Array.from({ length: 100 }, () => lone.engine.allowance(true));
+  const shard = new SingleShard({ config: { shareBytes: 2 * mib }, memory });
+  fill(shard, 1000, 700);
+  expect(shard.engine.allowance(false)).toBe(1);
+  const parts = Array.from({ length: 100 }, () => shard.engine.allowance(true));
   expect(parts[0]).toBeGreaterThan(0.9);
   expect(parts.at(-1)).toBe(0.25);
-  expect(lone.engine.allowance(false)).toBeGreaterThan(0.25);
+  expect(shard.engine.allowance(false)).toBeGreaterThan(0.25);
 });
 
 describe("a reduced shard budget", () => {
   const shrunk = (shareBytes: number) => ({ shareBytes, version: 11 });
 
   it("retains new writes, even after a large item waited for eviction", () => {
-    const lone = new SingleShard({ config: { shareBytes: 400_000 } });
-    fill(lone, 6000, 40);
-    expect(lone.refusal(setRequest("large", "v".repeat(380_000)))).toMatch(/^OVERLOADED/);
-    lone.configure(shrunk(200_000));
-    const tick = () => apply(lone, lone.store.overflow(10_000));
+    const shard = new SingleShard({ config: { shareBytes: 400_000 } });
+    fill(shard, 6000, 40);
+    expect(shard.refusal(setRequest("large", "v".repeat(380_000)))).toMatch(/^OVERLOADED/);
+    shard.configure(shrunk(200_000));
+    const tick = () => apply(shard, shard.store.overflow(10_000));
     tick();
-    lone.send(setRequest("kept", "v"));
+    shard.send(setRequest("kept", "v"));
     tick();
     tick();
-    expect(lone.read("kept")?.value).toBe("v");
-    expect(lone.store.stats()[0]?.bytes).toBeGreaterThan(150_000);
+    expect(shard.read("kept")?.value).toBe("v");
+    expect(shard.store.stats()[0]?.bytes).toBeGreaterThan(150_000);
   });
 
   it("accepts writes immediately, and no single write evicts the whole excess", () => {
-    const lone = new SingleShard({ config: { shareBytes: 8 * mib } });
-    fill(lone, 20_000, 400);
-    lone.configure(shrunk(mib));
-    lone.log({ kind: "invalidate-tag", namespace: namespaceId(7), tag: "t" });
-    lone.store.sweep(sequence(lone.last), 0);
-    const evaluation = lone.evaluate(setRequest("new", "v"));
+    const shard = new SingleShard({ config: { shareBytes: 8 * mib } });
+    fill(shard, 20_000, 400);
+    shard.configure(shrunk(mib));
+    shard.log({ kind: "invalidate-tag", namespace: namespaceId(7), tag: "t" });
+    shard.store.sweep(sequence(shard.last), 0);
+    const evaluation = shard.evaluate(setRequest("new", "v"));
     expect(evaluation.kind).toBe("apply");
     expect(evaluation.kind === "apply" && evaluation.records.length).toBeLessThan(300);
-    const itemCount = () => lone.store.stats()[0]?.items ?? 0;
+    const itemCount = () => shard.store.stats()[0]?.items ?? 0;
     const before = itemCount();
-    if (evaluation.kind === "apply") apply(lone, evaluation.records);
+    if (evaluation.kind === "apply") apply(shard, evaluation.records);
     expect(before - itemCount()).toBeLessThan(300);
   });
 });

@@ -33,53 +33,53 @@ const [lower, upper] = [keyIn(0), keyIn(1)];
 type StoreState = { readonly store: ShardStore; last: number; now: number };
 
 /** Two adjacent shards, the upper with a lagging clock, and the shard that `merge` creates. */
-class Neighbours {
+class AdjacentShards {
   readonly engine = createCacheEngine({ steps: textSteps });
-  lines: readonly StoreState[];
+  states: readonly StoreState[];
 
   constructor(config: ConfigOptions = {}) {
-    this.lines = [90_000, 1000].map((now, at) => {
+    this.states = [90_000, 1000].map((now, at) => {
       return { store: this.engine.open(shardId(at)), last: firstEpoch, now };
     });
     this.logAll(configRecord(config));
   }
 
   merge(): this {
-    const last = sequence(Math.max(...this.lines.map((line) => line.last)));
-    const time = shardTime(Math.max(...this.lines.map((line) => line.now)));
-    const parts = this.lines.map(({ store, now }, at) => {
+    const last = sequence(Math.max(...this.states.map((state) => state.last)));
+    const time = shardTime(Math.max(...this.states.map((state) => state.now)));
+    const parts = this.states.map(({ store, now }, at) => {
       const slots = { lo: slot(at * middle), hi: slot((at + 1) * middle - 1) };
       return { shard: store.shard, slots, behindMs: time - now, lost: [] };
     });
     const store = this.engine.merge(shardId(0), parts, { last, time });
-    this.lines = [{ store, last: 2 * firstEpoch, now: time }];
+    this.states = [{ store, last: 2 * firstEpoch, now: time }];
     return this;
   }
 
   of(key: string): StoreState {
-    return this.lines.at(slotOfText(key) < middle ? 0 : -1) as StoreState;
+    return this.states.at(slotOfText(key) < middle ? 0 : -1) as StoreState;
   }
 
-  pass(ms: number): void {
-    for (const line of this.lines) line.now += ms;
+  advance(ms: number): void {
+    for (const state of this.states) state.now += ms;
   }
 
-  log(line: StoreState, record: DataRecord): void {
-    line.store.apply(sequence(++line.last), record, shardTime(line.now));
-    line.store.checkInvariants();
+  log(state: StoreState, record: DataRecord): void {
+    state.store.apply(sequence(++state.last), record, shardTime(state.now));
+    state.store.checkInvariants();
   }
 
   logAll(record: DataRecord): void {
-    for (const line of this.lines) this.log(line, record);
+    for (const state of this.states) this.log(state, record);
   }
 
   /** Sends a request to the shard of its key, or to all. */
   send(request: MutationRequest): Evaluation | undefined {
-    const lines = "key" in request ? [this.of(fromUtf8(request.key))] : this.lines;
-    return lines.map((line) => {
-      const context = { now: shardTime(line.now), last: sequence(line.last) };
-      const evaluation = line.store.evaluate(request, context);
-      if (evaluation.kind === "apply") for (const one of evaluation.records) this.log(line, one);
+    const states = "key" in request ? [this.of(fromUtf8(request.key))] : this.states;
+    return states.map((state) => {
+      const context = { now: shardTime(state.now), last: sequence(state.last) };
+      const evaluation = state.store.evaluate(request, context);
+      if (evaluation.kind === "apply") for (const one of evaluation.records) this.log(state, one);
       return evaluation;
     })[0];
   }
@@ -108,26 +108,26 @@ function resultOf(evaluation: Evaluation | undefined): Uint8Array {
 }
 
 it("keeps stale items stale until their grace period ends", () => {
-  const shards = new Neighbours();
+  const shards = new AdjacentShards();
   shards.send(setRequest(upper, "old", { tags: ["red"], graceMs: 500 }));
   shards.send({ ...invalidateRequest(["red"]), soft: true });
-  shards.merge().pass(499);
+  shards.merge().advance(499);
   expect(shards.read(upper)).toMatchObject({ status: "stale", value: "old" });
-  shards.pass(1);
+  shards.advance(1);
   expect(shards.read(upper)).toEqual({ status: "miss" });
 });
 
 it("reports the ages of two items with the same version", () => {
-  const shards = new Neighbours();
+  const shards = new AdjacentShards();
   shards.send(setRequest(lower, "first"));
-  shards.pass(700);
+  shards.advance(700);
   shards.send(setRequest(upper, "second"));
   shards.merge();
   expect([lower, upper, lower].map((key) => shards.read(key).ageMs)).toEqual([700, 0, 700]);
 });
 
 it("frees all memory of its parts", () => {
-  const shards = new Neighbours();
+  const shards = new AdjacentShards();
   for (const key of keys) shards.send(setRequest(key, "v", { tags: ["red"] }));
   shards.merge().read(lower);
   shards.engine.drop(shardId(0));
@@ -136,7 +136,7 @@ it("frees all memory of its parts", () => {
 });
 
 it("flushes a part that was released before the flush reached it", () => {
-  const shards = new Neighbours();
+  const shards = new AdjacentShards();
   for (const key of [lower, upper]) shards.send(setRequest(key, "old"));
   shards.log(shards.of(lower), configRecord({ version: 11, generation: 2 }));
   shards.merge();
@@ -147,7 +147,7 @@ it("flushes a part that was released before the flush reached it", () => {
 });
 
 it("keeps a dirty item that was invalidated until it is clean, and no longer", () => {
-  const shards = new Neighbours();
+  const shards = new AdjacentShards();
   const change = { kind: "set", value: utf8("new"), condition: { kind: "none" } } as const;
   const rest = { ttl: "none", writeConcern: undefined, identity: undefined } as const;
   const write = (key: string) =>
@@ -163,7 +163,7 @@ it("keeps a dirty item that was invalidated until it is clean, and no longer", (
 });
 
 it("does not reapply a request whose result one part has dropped", () => {
-  const shards = new Neighbours();
+  const shards = new AdjacentShards();
   const count = (key: string, request: number, acked: number) =>
     shards.send(incrementRequest(key, { identity: identityOf("client", request, acked) }));
   count(upper, 1, 0);
@@ -175,7 +175,7 @@ it("does not reapply a request whose result one part has dropped", () => {
 });
 
 it("keeps a lock until it expires, and gives the next holder a higher token", () => {
-  const shards = new Neighbours({
+  const shards = new AdjacentShards({
     config: { eviction: "none", writeConcern: "insync", minInSync: 2 },
   });
   const lock = (owner: string): number => {
@@ -185,14 +185,14 @@ it("keeps a lock until it expires, and gives the next holder a higher token", ()
     return response.kind === "lock" ? response.fenceToken : Number.NaN;
   };
   const first = lock("first");
-  shards.merge().pass(4999);
+  shards.merge().advance(4999);
   expect(lock("second")).toBe(0);
-  shards.pass(1);
+  shards.advance(1);
   expect(lock("second")).toBeGreaterThan(first);
 });
 
 it("keeps the pages of live items, and frees those of dead ones", () => {
-  const shards = new Neighbours();
+  const shards = new AdjacentShards();
   const fill = (key: string) => [0, 1, 2].map((note) => shards.step(key, `note ${note} ${key}`));
   fill(upper);
   shards.send(invalidateRequest([]));
@@ -213,13 +213,13 @@ const anyStep = fc.record({
 });
 type Step = typeof anyStep extends fc.Arbitrary<infer Value> ? Value : never;
 
-function take(shards: Neighbours, { op, key, number }: Step): void {
+function applyStep(shards: AdjacentShards, { op, key, number }: Step): void {
   const tags = [`tag-${number % 3}`];
   const ttl = number % 2 === 0 ? "none" : 10 * number;
   if (op === "set") shards.send(setRequest(key, `${number}`, { tags, ttl, graceMs: 1e6 }));
   else if (op === "delete") shards.send(deleteRequest(key));
   else if (op === "count") shards.send(incrementRequest(key));
-  else if (op === "time") shards.pass(number);
+  else if (op === "time") shards.advance(number);
   else if (op === "tidy") shards.engine.maintain();
   else shards.send({ ...invalidateRequest(tags), soft: op === "soften" });
 }
@@ -227,10 +227,10 @@ function take(shards: Neighbours, { op, key, number }: Step): void {
 it("behaves like its parts under any earlier and later operations", () => {
   const steps = fc.array(anyStep, { maxLength: 60, size: "max" });
   const property = fc.property(steps, steps, (before, after) => {
-    const [separate, merged] = [new Neighbours(), new Neighbours()];
-    for (const step of before) for (const shards of [separate, merged]) take(shards, step);
+    const [separate, merged] = [new AdjacentShards(), new AdjacentShards()];
+    for (const step of before) for (const shards of [separate, merged]) applyStep(shards, step);
     merged.merge();
-    for (const step of after) for (const shards of [separate, merged]) take(shards, step);
+    for (const step of after) for (const shards of [separate, merged]) applyStep(shards, step);
     expect(keys.map((key) => merged.read(key))).toEqual(keys.map((key) => separate.read(key)));
   });
   fc.assert(property, { numRuns: 60 });
@@ -238,9 +238,9 @@ it("behaves like its parts under any earlier and later operations", () => {
 
 it("yields identical replicas regardless of which has freed or moved its items", () => {
   const property = fc.property(fc.array(anyStep, { maxLength: 60, size: "max" }), (steps) => {
-    const [eager, lazy] = [new Neighbours(), new Neighbours()];
-    for (const step of steps) for (const shards of [eager, lazy]) take(shards, step);
-    for (const { store, last } of eager.lines) store.sweep(sequence(last), 1000);
+    const [eager, lazy] = [new AdjacentShards(), new AdjacentShards()];
+    for (const step of steps) for (const shards of [eager, lazy]) applyStep(shards, step);
+    for (const { store, last } of eager.states) store.sweep(sequence(last), 1000);
     for (eager.merge(); eager.engine.maintain(); );
     const digests = [eager, lazy.merge()].map((shards) =>
       shards.of(lower).store.digest(shardTime(0)),

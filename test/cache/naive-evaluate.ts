@@ -13,26 +13,26 @@ import {
 } from "./naive-shard.js";
 
 /** The parts of a model that the rules query. */
-export type RuledModel = Pick<NaiveShard, "dedupe" | "countOf" | "items" | "live" | "tooLate"> & {
-  readonly named: (name: string) => RuledNamespace | undefined;
+export type ModelView = Pick<NaiveShard, "dedupe" | "countOf" | "items" | "live" | "tooLate"> & {
+  readonly named: (name: string) => NamespaceState | undefined;
 };
-type RuledNamespace = Omit<NaiveNamespace, "order">;
+type NamespaceState = Omit<NaiveNamespace, "order">;
 
 type Moment = { readonly now: number; readonly last: number; readonly clusterVersion: number };
-type Situation = {
-  readonly model: RuledModel;
-  readonly namespace: RuledNamespace;
+type Context = {
+  readonly model: ModelView;
+  readonly namespace: NamespaceState;
   readonly key: string;
   readonly live: NaiveItem | undefined;
   readonly at: Moment;
 };
 
-export function expectedOf(model: RuledModel, request: MutationRequest, at: Moment): Expected {
+export function expectedOf(model: ModelView, request: MutationRequest, at: Moment): Expected {
   if ("identity" in request && request.identity !== undefined) {
     const { clientId, requestSeq, ackedUpTo } = request.identity;
-    const remembered = model.dedupe.lookup(clientId, requestSeq, ackedUpTo);
-    if (remembered === "expired") return { kind: "refuse", code: "REQUEST_EXPIRED" };
-    if (remembered !== "new") return { kind: "answer", status: "REPEATED", version: remembered };
+    const previous = model.dedupe.lookup(clientId, requestSeq, ackedUpTo);
+    if (previous === "expired") return { kind: "refuse", code: "REQUEST_EXPIRED" };
+    if (previous !== "new") return { kind: "answer", status: "REPEATED", version: previous };
   }
   const namespace = model.named(request.namespace);
   if (namespace === undefined) return { kind: "refuse", code: "UNKNOWN_NAMESPACE" };
@@ -47,18 +47,18 @@ export function expectedOf(model: RuledModel, request: MutationRequest, at: Mome
   }
   const key = fromUtf8(request.key);
   const live = model.live(namespace.id, key, at.now);
-  const situation: Situation = { model, namespace, key, live, at };
+  const context: Context = { model, namespace, key, live, at };
   switch (request.kind) {
     case "set":
-      return expectedSet(situation, request);
+      return expectedSet(context, request);
     case "increment":
-      return expectedIncrement(situation, request);
+      return expectedIncrement(context, request);
     case "touch": {
-      const expiresAt = expiry(situation, request.ttl);
+      const expiresAt = expiry(context, request.ttl);
       if (live === undefined) return { kind: "answer", status: "MISS", version: 0 };
       const outcome = { status: "TOUCHED", value: 0, expiresAt } as const;
       const isShorter = expiresAt !== 0 && (live.expiresAt === 0 || expiresAt < live.expiresAt);
-      const insync = isShorter || isInsync(situation, request.writeConcern, false);
+      const insync = isShorter || isInsync(context, request.writeConcern, false);
       return { kind: "apply", existed: true, insync, outcome, put: undefined };
     }
     default: {
@@ -69,21 +69,21 @@ export function expectedOf(model: RuledModel, request: MutationRequest, at: Mome
 }
 
 function expectedSet(
-  situation: Situation,
+  context: Context,
   request: Extract<MutationRequest, { kind: "set" }>,
 ): Expected {
-  const { namespace, key, live, model, at } = situation;
+  const { namespace, key, live, model, at } = context;
   const late =
     request.loadStamp !== undefined &&
     model.tooLate(namespace.id, key, request.tags, request.loadStamp);
-  if (late || !holds(request.condition, live)) {
+  if (late || !isMet(request.condition, live)) {
     return { kind: "answer", status: "CONDITION_NOT_MET", version: live?.version ?? 0 };
   }
   const { condition } = request;
   const marksLoads = namespace.config.eviction === "none" && at.clusterVersion >= 4;
-  const expiresAt = expiry(situation, request.ttl);
+  const expiresAt = expiry(context, request.ttl);
   return stored(
-    situation,
+    context,
     { status: "STORED", value: 0, expiresAt },
     {
       namespace: namespace.id,
@@ -96,24 +96,24 @@ function expectedSet(
       sourceVersion:
         condition.kind === "source-version" ? condition.version : (live?.sourceVersion ?? 0),
       isLoaded: marksLoads && request.loadStamp !== undefined ? true : undefined,
-      insync: isInsync(situation, request.writeConcern, live !== undefined),
+      insync: isInsync(context, request.writeConcern, live !== undefined),
     },
   );
 }
 
 function expectedIncrement(
-  situation: Situation,
+  context: Context,
   request: Extract<MutationRequest, { kind: "increment" }>,
 ): Expected {
-  const { namespace, key, live, at } = situation;
+  const { namespace, key, live, at } = context;
   const text = live?.value ?? String(request.initial);
   const isDecimal = String(Number(text)) === text && Number.isSafeInteger(Number(text));
   if (!isDecimal) return { kind: "refuse", code: "NOT_AN_INTEGER" };
   const value = Number(text) + request.delta;
   if (!Number.isSafeInteger(value)) return { kind: "refuse", code: "NOT_AN_INTEGER" };
-  const expiresAt = shardTime(live?.expiresAt ?? expiry(situation, request.ttl));
+  const expiresAt = shardTime(live?.expiresAt ?? expiry(context, request.ttl));
   return stored(
-    situation,
+    context,
     { status: "INCREMENTED", value, expiresAt },
     {
       namespace: namespace.id,
@@ -125,35 +125,35 @@ function expectedIncrement(
       graceMs: live?.graceMs ?? namespace.config.ttlGraceMs,
       sourceVersion: live?.sourceVersion ?? 0,
       isLoaded: live?.isLoaded,
-      insync: isInsync(situation, request.writeConcern, live !== undefined),
+      insync: isInsync(context, request.writeConcern, live !== undefined),
     },
   );
 }
 
 function stored(
-  situation: Situation,
+  context: Context,
   outcome: Extract<Expected, { kind: "apply" }>["outcome"],
   put: Omit<NaiveItem, "version">,
 ): Expected {
-  const { model, namespace, key, live, at } = situation;
+  const { model, namespace, key, live, at } = context;
   const bytes = naiveFootprint(put);
   const bounded = namespace.config.maxItems !== 0;
   if (bytes > namespace.shareBytes || (bounded && namespace.shareItems === 0)) {
     return { kind: "refuse", code: "ITEM_TOO_LARGE" };
   }
-  const isNoMore = live !== undefined && naiveFootprint(live) >= bytes;
-  if (namespace.config.eviction === "none" && !isNoMore) {
+  const isNoLarger = live !== undefined && naiveFootprint(live) >= bytes;
+  if (namespace.config.eviction === "none" && !isNoLarger) {
     const here = model.items.filter((item) => item.namespace === namespace.id && item.key !== key);
-    const staying = here.filter((item) => model.live(item.namespace, item.key, at.now) === item);
-    const sum = staying.reduce((total, item) => total + naiveFootprint(item), bytes);
-    if (sum > namespace.shareBytes || (bounded && staying.length + 1 > namespace.shareItems)) {
+    const retained = here.filter((item) => model.live(item.namespace, item.key, at.now) === item);
+    const sum = retained.reduce((total, item) => total + naiveFootprint(item), bytes);
+    if (sum > namespace.shareBytes || (bounded && retained.length + 1 > namespace.shareItems)) {
       return { kind: "refuse", code: "OUT_OF_MEMORY" };
     }
   }
   return { kind: "apply", existed: live !== undefined, insync: put.insync, outcome, put };
 }
 
-function holds(condition: SetCondition, live: NaiveItem | undefined): boolean {
+function isMet(condition: SetCondition, live: NaiveItem | undefined): boolean {
   if (condition.kind === "if-absent") return live === undefined;
   if (condition.kind === "if-present") return live !== undefined;
   if (condition.kind === "if-version")
@@ -163,16 +163,16 @@ function holds(condition: SetCondition, live: NaiveItem | undefined): boolean {
 }
 
 function isInsync(
-  situation: Situation,
-  asked: WriteConcern | undefined,
+  context: Context,
+  requested: WriteConcern | undefined,
   replaces: boolean,
 ): boolean {
-  const concern = asked ?? situation.namespace.config.writeConcern;
+  const concern = requested ?? context.namespace.config.writeConcern;
   if (concern === "coherent") return replaces;
   return concern === "insync";
 }
 
-function expiry(situation: Situation, choice: TtlChoice) {
-  const asked = choice === "default" ? situation.namespace.config.ttlDefaultMs : choice;
-  return shardTime(asked === "none" || asked === 0 ? 0 : situation.at.now + asked);
+function expiry(context: Context, choice: TtlChoice) {
+  const requested = choice === "default" ? context.namespace.config.ttlDefaultMs : choice;
+  return shardTime(requested === "none" || requested === 0 ? 0 : context.at.now + requested);
 }

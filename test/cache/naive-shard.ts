@@ -68,7 +68,7 @@ export function naiveFootprint(
 }
 
 /** Whether an item's expiry and grace have passed. */
-export function isOver(item: Pick<NaiveItem, "expiresAt" | "graceMs">, now: number): boolean {
+export function isPastGrace(item: Pick<NaiveItem, "expiresAt" | "graceMs">, now: number): boolean {
   return item.expiresAt !== 0 && item.expiresAt + item.graceMs <= now;
 }
 
@@ -81,7 +81,7 @@ export class NaiveShard {
   readonly #deletes = new Map<string, number>();
   #invalidations: Invalidation[] = [];
   /** The last TIME record's time. */
-  #passed = 0;
+  #time = 0;
 
   constructor(
     limits: { clientsMax: number; rowsPerClientMax: number; sessionMs: number },
@@ -112,7 +112,7 @@ export class NaiveShard {
 
   /** Whether a record has invalidated the item, or advanced time past its expiry and grace. */
   isDead(item: NaiveItem): boolean {
-    return isOver(item, this.#passed) || this.killsOf(item).length > 0;
+    return isPastGrace(item, this.#time) || this.killsOf(item).length > 0;
   }
 
   live(namespace: number, key: string, now: number): NaiveItem | undefined {
@@ -170,21 +170,21 @@ export class NaiveShard {
    * The tags that must be evicted from the tag table before `tags` are invalidated, lowest stamp
    * first.
    */
-  tagsToForget(namespace: number, tags: readonly string[]): { namespace: number; tag: string }[] {
-    const remembered = this.#remembered();
+  tagsToEvict(namespace: number, tags: readonly string[]): { namespace: number; tag: string }[] {
+    const stamps = this.#tagStamps();
     const isHere = (one: Invalidation, tag: string) =>
       one.namespace === namespace && one.tag === tag;
-    const fresh = tags.filter((tag) => !remembered.some((one) => isHere(one, tag)));
-    const excess = remembered.length + fresh.length - this.#tagsMax;
-    return remembered
+    const fresh = tags.filter((tag) => !stamps.some((one) => isHere(one, tag)));
+    const excess = stamps.length + fresh.length - this.#tagsMax;
+    return stamps
       .filter((one) => !tags.some((tag) => isHere(one, tag)))
       .sort((a, b) => a.at - b.at)
       .slice(0, Math.max(0, excess))
       .map((one) => ({ namespace: one.namespace, tag: one.tag ?? "" }));
   }
 
-  forgetTag(namespace: number, tag: string, at: number): void {
-    const floor = this.#remembered().find((one) => one.namespace === namespace && one.tag === tag);
+  evictTag(namespace: number, tag: string, at: number): void {
+    const floor = this.#tagStamps().find((one) => one.namespace === namespace && one.tag === tag);
     this.#invalidations = this.#invalidations.filter(
       (one) => one.namespace !== namespace || one.tag !== tag,
     );
@@ -193,7 +193,7 @@ export class NaiveShard {
 
   /** Applies a TIME record, which expires items and idle sessions. */
   pass(now: number): void {
-    this.#passed = now;
+    this.#time = now;
     this.dedupe.pass(now);
   }
 
@@ -205,7 +205,7 @@ export class NaiveShard {
   }
 
   /** The last invalidation of each tag. */
-  #remembered(): Invalidation[] {
+  #tagStamps(): Invalidation[] {
     const last = new Map<string, Invalidation>();
     for (const one of this.#invalidations) {
       if (one.tag !== undefined) last.set(JSON.stringify([one.namespace, one.tag]), one);

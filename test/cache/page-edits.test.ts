@@ -6,7 +6,7 @@ import { Random } from "../../src/base/random.js";
 import type { StepRequest } from "../../src/model/data-request.js";
 import { isPageKey, pageNumberIn } from "../../src/model/page-key.js";
 import type { StepPages } from "../../src/model/step.js";
-import { type LoneOptions, SingleShard } from "./single-shard.js";
+import { SingleShard, type SingleShardOptions } from "./single-shard.js";
 
 const key = utf8("k");
 const request: StepRequest = {
@@ -16,7 +16,7 @@ const request: StepRequest = {
 const hex = (bytes: Uint8Array | undefined) => bytes && Buffer.from(bytes).toString("hex");
 
 /** A shard, and a function that evaluates a change of one item's pages without applying it. */
-function primary(options: LoneOptions = {}) {
+function primary(options: SingleShardOptions = {}) {
   let change: (pages: StepPages) => void;
   const shard = new SingleShard({
     ...options,

@@ -10,7 +10,7 @@ import { type ItemCopy, walkEnd } from "../../src/model/shard-store.js";
 import { slotOfText } from "../../src/model/slot.js";
 import { payloadBytes, type StepProgram } from "../../src/model/step.js";
 import { deleteRequest, emptyResult, setRequest } from "./requests.js";
-import { type LoneOptions, SingleShard } from "./single-shard.js";
+import { SingleShard, type SingleShardOptions } from "./single-shard.js";
 import { textSteps } from "./text-steps.js";
 
 function step(command: string): StepRequest {
@@ -18,7 +18,8 @@ function step(command: string): StepRequest {
   return { kind: "step", namespace: "n", key: utf8("{k}"), call: utf8(command), ...rest };
 }
 
-const shardWith = (options: LoneOptions = {}) => new SingleShard({ steps: textSteps, ...options });
+const shardWith = (options: SingleShardOptions = {}) =>
+  new SingleShard({ steps: textSteps, ...options });
 
 /** The result or error of an atomic operation. */
 function run(shard: SingleShard, command: string): string {

@@ -16,7 +16,7 @@ import type {
 import { missCurveOf } from "../../src/model/statistics/miss-curve.js";
 import { configRecord, emptyResult, firstEpoch, setRequest } from "./requests.js";
 
-export type LedOptions = {
+export type PrimaryShardsOptions = {
   readonly config: Partial<NamespaceConfig> & { readonly maxBytes: number };
   /** Default: 1. */
   readonly shards?: number;
@@ -26,7 +26,7 @@ export type LedOptions = {
 
 type Shard = { readonly store: ShardStore; last: number };
 
-export const ledNamespace = namespaceId(7);
+export const testNamespace = namespaceId(7);
 
 export class PrimaryShards {
   readonly engine: CacheEngine = createCacheEngine();
@@ -36,10 +36,10 @@ export class PrimaryShards {
   hits = 0;
   readonly #hasCurves: boolean;
   readonly #out = emptyResult();
-  #passedAt = this.now;
+  #tickedAt = this.now;
   #version = 10;
 
-  constructor({ config, shards = 1, curves = true }: LedOptions) {
+  constructor({ config, shards = 1, curves = true }: PrimaryShardsOptions) {
     this.#hasCurves = curves;
     if (curves) this.engine.curves.advance(0);
     this.shards = Array.from({ length: shards }, (_, id) => {
@@ -51,7 +51,7 @@ export class PrimaryShards {
     this.configure(config);
   }
 
-  configure(config: LedOptions["config"]): void {
+  configure(config: PrimaryShardsOptions["config"]): void {
     const { length } = this.shards;
     const shareBytes = Math.floor(config.maxBytes / length);
     const shareItems = Math.floor((config.maxItems ?? 0) / length);
@@ -69,15 +69,15 @@ export class PrimaryShards {
   /** Advances time, and does what a node does once a second. */
   wait(ms: number): void {
     this.now += ms;
-    if (this.now - this.#passedAt < 1000) return;
-    if (this.#hasCurves) this.engine.curves.advance(this.now - this.#passedAt);
-    this.#passedAt = this.now;
+    if (this.now - this.#tickedAt < 1000) return;
+    if (this.#hasCurves) this.engine.curves.advance(this.now - this.#tickedAt);
+    this.#tickedAt = this.now;
     this.logEverywhere({ kind: "time", now: shardTime(Math.floor(this.now)) });
   }
 
   read(key: string): boolean {
     const bytes = utf8(key);
-    const isHit = this.#shardOf(bytes).store.read(ledNamespace, bytes, this.#time, this.#out);
+    const isHit = this.#shardOf(bytes).store.read(testNamespace, bytes, this.#time, this.#out);
     this.reads++;
     if (isHit) this.hits++;
     return isHit;

@@ -111,11 +111,11 @@ describe("a catch-up scan", () => {
         for (const step of steps.slice(0, 60)) {
           world.run(step);
           joiner.chunk(world, bytes);
-          const whole = itemsOf(world.primary);
-          const part = itemsOf(joiner.store);
-          expect(whole).toEqual(expect.arrayContaining([...part]));
+          const all = itemsOf(world.primary);
+          const copied = itemsOf(joiner.store);
+          expect(all).toEqual(expect.arrayContaining([...copied]));
           const isScanned = (one: ItemCopy) => joiner.store.hashOf(one) < joiner.hash;
-          expect(part.filter(isScanned)).toEqual(whole.filter(isScanned));
+          expect(copied.filter(isScanned)).toEqual(all.filter(isScanned));
         }
       }),
       { numRuns: 15, interruptAfterTimeLimit: 20_000 },

@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 import { fromUtf8 } from "../../src/base/bytes.js";
 import { sequence, shardId, shardTime, slot } from "../../src/model/ids.js";
 import type { SampledItem } from "../../src/model/statistics/item-sample.js";
-import { ledNamespace, PrimaryShards } from "./primary-shards.js";
+import { PrimaryShards, testNamespace } from "./primary-shards.js";
 import { deleteRequest, setRequest } from "./requests.js";
 
 const config = { maxBytes: 2 ** 28, eviction: "lru" } as const;
@@ -12,10 +12,10 @@ function sampleOf(
   node: PrimaryShards,
   between: () => void = () => undefined,
 ): readonly SampledItem[] {
-  const quotas = new Map([[ledNamespace, { small: 1000, large: 20, largest: 3 }]]);
+  const quotas = new Map([[testNamespace, { small: 1000, large: 20, largest: 3 }]]);
   const steps = node.shards[0]?.store.sample({ quotas, looksMax: 1e6, now: shardTime(node.now) });
   for (let step = steps?.next(); step !== undefined; step = steps?.next()) {
-    if (step.done) return step.value.get(ledNamespace) ?? [];
+    if (step.done) return step.value.get(testNamespace) ?? [];
     between();
   }
   return [];
@@ -86,7 +86,7 @@ it("revives no invalidated item when its shard is split between two steps", () =
   for (const key of keys) node.send(setRequest(key, "v", { tags: ["t"] }));
   const [shard] = node.shards;
   if (shard === undefined) throw new Error("no shard");
-  const record = { kind: "invalidate-tag", namespace: ledNamespace, tag: "t" } as const;
+  const record = { kind: "invalidate-tag", namespace: testNamespace, tag: "t" } as const;
   shard.store.apply(sequence(++shard.last), record, shardTime(node.now));
   let isSplit = false;
   sampleOf(node, () => {

@@ -4,14 +4,14 @@ import { expect } from "vitest";
 import { Reader, Writer } from "../../src/base/binary.js";
 import { fromUtf8, utf8 } from "../../src/base/bytes.js";
 import { createCacheEngine } from "../../src/cache/cache-engine.js";
-import { type ClusterVersion, spokenVersions } from "../../src/model/cluster-version.js";
+import { type ClusterVersion, supportedVersions } from "../../src/model/cluster-version.js";
 import type { DataRecord, MutationOutcome, SetRecord } from "../../src/model/data-record.js";
 import { decodeDataRecord, encodeDataRecord } from "../../src/model/data-record-codec.js";
 import { epoch, namespaceId, sequence, shardId, shardTime } from "../../src/model/ids.js";
 import { defaultNamespaceConfig } from "../../src/model/namespace-config.js";
 import type { Evaluation, MutationRequest, ShardStore } from "../../src/model/shard-store.js";
 import { NaiveOrder } from "./eviction/naive-order.js";
-import { asReceived, decidedPlainly, readPlainly } from "./fast-path-forms.js";
+import { asReceived, decideOnFastPath, readOnFastPath } from "./fast-path-forms.js";
 import { expectedOf } from "./naive-evaluate.js";
 import { type Expected, type NaiveItem, NaiveShard, naiveFootprint } from "./naive-shard.js";
 import { configRecord, emptyResult, firstEpoch } from "./requests.js";
@@ -25,10 +25,10 @@ export const smallLimits = {
 };
 
 /** The granularity of expiry detection, in shard time. */
-const noticedMs = 1024;
+const expiryGranularityMs = 1024;
 
 /** Cheaper than expect, which would dominate the time of a run. */
-function same(what: string, actual: unknown, expected: unknown): void {
+function assertEqual(what: string, actual: unknown, expected: unknown): void {
   if (actual === expected) return;
   throw new Error(`${what}: found ${String(actual)}, expected ${String(expected)}`);
 }
@@ -36,8 +36,8 @@ function same(what: string, actual: unknown, expected: unknown): void {
 export class ShardWorld {
   readonly engine = createCacheEngine({ limits: smallLimits });
   readonly primary: ShardStore = this.engine.open(shardId(1));
-  readonly #other = createCacheEngine({ limits: smallLimits });
-  readonly backup: ShardStore = this.#other.open(shardId(1));
+  readonly #backupEngine = createCacheEngine({ limits: smallLimits });
+  readonly backup: ShardStore = this.#backupEngine.open(shardId(1));
   readonly model = new NaiveShard(smallLimits.dedupe, smallLimits.tagStampsMax);
   /** Called with every record after the primary applied it. */
   onRecord: (at: number, record: DataRecord, now: number) => void = () => {};
@@ -52,9 +52,10 @@ export class ShardWorld {
 
   constructor(options: { readonly lagging: boolean; readonly clusterVersion?: ClusterVersion }) {
     this.#lagging = options.lagging;
-    const { clusterVersion = spokenVersions.newest } = options;
+    const { clusterVersion = supportedVersions.newest } = options;
     this.#clusterVersion = clusterVersion;
-    for (const engine of [this.engine, this.#other]) engine.setClusterVersion(clusterVersion);
+    for (const engine of [this.engine, this.#backupEngine])
+      engine.setClusterVersion(clusterVersion);
     this.log({ kind: "epoch", epoch: epoch(1) });
     for (const name of namespaceNames) this.#create(name);
   }
@@ -96,7 +97,7 @@ export class ShardWorld {
         this.now += step.ms;
         break;
       case "time":
-        this.#pass();
+        this.#logTime();
         break;
       case "sweep":
         this.#sweep(step.lag);
@@ -118,19 +119,19 @@ export class ShardWorld {
     this.primary.checkInvariants();
     this.backup.checkInvariants();
     const now = shardTime(this.now);
-    same("the backup's digest", this.backup.digest(now), this.primary.digest(now));
+    assertEqual("the backup's digest", this.backup.digest(now), this.primary.digest(now));
     for (const namespace of this.model.namespaces) {
       for (const store of this.#lagging ? [this.primary] : [this.primary, this.backup]) {
         const stats = store.stats().find((one) => one.namespace === namespace.id);
         const itemsMax =
           namespace.config.maxItems === 0 ? Number.POSITIVE_INFINITY : namespace.shareItems;
         const { bytes = Number.POSITIVE_INFINITY, items = Number.POSITIVE_INFINITY } = stats ?? {};
-        same("bytes within the share", bytes <= namespace.shareBytes, true);
-        same("items within the share", items <= itemsMax, true);
+        assertEqual("bytes within the share", bytes <= namespace.shareBytes, true);
+        assertEqual("items within the share", items <= itemsMax, true);
       }
       const held = this.primary.stats().find((one) => one.namespace === namespace.id);
-      same("Σ footprint", held?.bytes, this.model.bytesOf(namespace.id));
-      same("items", held?.items, this.model.countOf(namespace.id));
+      assertEqual("Σ footprint", held?.bytes, this.model.bytesOf(namespace.id));
+      assertEqual("items", held?.items, this.model.countOf(namespace.id));
       for (const key of keyNames) this.#compareItem(namespace.id, key);
     }
   }
@@ -142,14 +143,18 @@ export class ShardWorld {
     for (const store of [this.primary, this.backup]) {
       const copy = store.copyOf(name);
       if (copy === undefined || expected === undefined) {
-        same(`presence of ${key}`, copy === undefined, expected === undefined);
+        assertEqual(`presence of ${key}`, copy === undefined, expected === undefined);
         continue;
       }
       const { writtenAt: _at, frequency: _uses, ...seen } = copy;
       const readable = { ...seen, key: fromUtf8(copy.key), value: fromUtf8(copy.value) };
       const fields = Object.entries(readable).filter(([field]) => field in expected);
       for (const [field, value] of fields) {
-        same(`${field} of ${key}`, String(value), String(expected[field as keyof typeof expected]));
+        assertEqual(
+          `${field} of ${key}`,
+          String(value),
+          String(expected[field as keyof typeof expected]),
+        );
       }
     }
   }
@@ -160,7 +165,7 @@ export class ShardWorld {
     const item = this.model.live(namespace.id, key, this.now);
     const out = emptyResult();
     const id = namespaceId(namespace.id);
-    const hit = readPlainly(
+    const hit = readOnFastPath(
       this.primary,
       { namespace: id, key: utf8(key), time: shardTime(this.now) },
       out,
@@ -169,14 +174,14 @@ export class ShardWorld {
     if (item === undefined) {
       const killed = this.model.find(namespace.id, key);
       const kills = killed === undefined ? [] : this.model.killsOf(killed);
-      if (kills.length > 0) expect(out.reveals).toBeGreaterThanOrEqual(Math.min(...kills));
-      expect(out.reveals).toBeLessThanOrEqual(this.last);
+      if (kills.length > 0) expect(out.dependsOn).toBeGreaterThanOrEqual(Math.min(...kills));
+      expect(out.dependsOn).toBeLessThanOrEqual(this.last);
       return;
     }
     namespace.order.hit(key);
     expect(fromUtf8(out.value)).toBe(item.value);
     expect([out.version, out.expiresAt]).toEqual([item.version, item.expiresAt]);
-    expect(out.reveals).toBe(item.insync ? item.version : 0);
+    expect(out.dependsOn).toBe(item.insync ? item.version : 0);
   }
 
   #mutate(request: MutationRequest): void {
@@ -190,7 +195,7 @@ export class ShardWorld {
     this.#comparePlain(request, actual);
     const identified = "identity" in request && request.identity !== undefined;
     if (identified && expected.kind === "answer" && expected.status !== "REPEATED") {
-      this.#compareRemembered(actual, expected);
+      this.#compareNoOp(actual, expected);
     } else {
       this.#compareEvaluation(actual, expected);
     }
@@ -204,14 +209,14 @@ export class ShardWorld {
   /** The fast path must produce the same record for a plain set as the general path. */
   #comparePlain(request: MutationRequest, actual: Evaluation): void {
     const context = { now: shardTime(this.now), last: sequence(this.last) };
-    const plain = decidedPlainly(this.primary, request, context);
+    const plain = decideOnFastPath(this.primary, request, context);
     if (plain === undefined) return;
     const records = actual.kind === "apply" ? actual.records : [];
     expect(plain.map(bytesOfRecord)).toEqual(records.map(bytesOfRecord));
   }
 
   /** A no-op request is logged too, so that its retry can be deduplicated. */
-  #compareRemembered(actual: Evaluation, expected: Extract<Expected, { kind: "answer" }>): void {
+  #compareNoOp(actual: Evaluation, expected: Extract<Expected, { kind: "answer" }>): void {
     expect(actual).toMatchObject({
       kind: "apply",
       existed: false,
@@ -228,8 +233,8 @@ export class ShardWorld {
       expect(actual.message).not.toBe("");
     } else if (actual.kind === "answer" && expected.kind === "answer") {
       expect([actual.status, actual.version]).toEqual([expected.status, expected.version]);
-      expect(actual.reveals).toBeGreaterThanOrEqual(actual.version);
-      expect(actual.reveals).toBeLessThanOrEqual(this.last);
+      expect(actual.dependsOn).toBeGreaterThanOrEqual(actual.version);
+      expect(actual.dependsOn).toBeLessThanOrEqual(this.last);
     } else if (actual.kind === "apply" && expected.kind === "apply") {
       const { existed, insync } = actual;
       const outcome: MutationOutcome = actual.outcome;
@@ -276,10 +281,10 @@ export class ShardWorld {
     if (first === undefined) return;
     const namespace = this.model.namespaces.find((one) => one.id === first.namespace);
     const isExpired = (item: NaiveItem) => item.expiresAt !== 0 && item.expiresAt <= this.now;
-    const living = victims.findIndex((item) => !isExpired(item));
-    if (living < 0) return;
-    const expiredFirst = victims.slice(0, living).map((item) => item.key);
-    const others = victims.slice(living).map((item) => item.key);
+    const firstLive = victims.findIndex((item) => !isExpired(item));
+    if (firstLive < 0) return;
+    const expiredFirst = victims.slice(0, firstLive).map((item) => item.key);
+    const others = victims.slice(firstLive).map((item) => item.key);
     const candidates = namespace?.order.keys().filter((key) => {
       const item = this.model.find(first.namespace, key);
       if (item === undefined || key === replaced || expiredFirst.includes(key)) return false;
@@ -287,10 +292,11 @@ export class ShardWorld {
     });
     expect(others, "the policy's order").toEqual(candidates?.slice(0, others.length));
     // Expiry is detected at the next time boundary. Until then the item keeps its eviction rank.
-    const isNoticed = ({ expiresAt }: NaiveItem) =>
-      expiresAt !== 0 && Math.ceil(expiresAt / noticedMs) <= Math.floor(this.now / noticedMs);
+    const isDetected = ({ expiresAt }: NaiveItem) =>
+      expiresAt !== 0 &&
+      Math.ceil(expiresAt / expiryGranularityMs) <= Math.floor(this.now / expiryGranularityMs);
     const stays = this.model.items.filter(
-      (item) => item.namespace === first.namespace && item.key !== replaced && isNoticed(item),
+      (item) => item.namespace === first.namespace && item.key !== replaced && isDetected(item),
     );
     const left = stays.map((item) => item.key).filter((key) => !expiredFirst.includes(key));
     expect(left, "long-expired items are freed").toEqual([]);
@@ -302,7 +308,7 @@ export class ShardWorld {
     else if (record.kind === "delete") model.delete(record.namespace, fromUtf8(record.key), at);
     else if (record.kind === "invalidate-tag") model.invalidate(record.namespace, at, record.tag);
     else if (record.kind === "invalidate-namespace") model.invalidate(record.namespace, at);
-    else if (record.kind === "tag-floor") model.forgetTag(record.namespace, record.tag, at);
+    else if (record.kind === "tag-floor") model.evictTag(record.namespace, record.tag, at);
     else if (record.kind === "touch") {
       const item = model.find(record.namespace, fromUtf8(record.key));
       if (item !== undefined) item.expiresAt = record.expiresAt;
@@ -326,7 +332,7 @@ export class ShardWorld {
     });
   }
 
-  #pass(): void {
+  #logTime(): void {
     const now = shardTime(this.now);
     const due = this.model.items.filter((item) => item.expiresAt !== 0 && item.expiresAt <= now);
     // Expiry is detected up to about a second late.

@@ -2,7 +2,7 @@
 // retains records. Used by directed tests and to feed replicas.
 import { fromUtf8, utf8 } from "../../src/base/bytes.js";
 import { type CacheEngineOptions, createCacheEngine } from "../../src/cache/cache-engine.js";
-import { type ClusterVersion, spokenVersions } from "../../src/model/cluster-version.js";
+import { type ClusterVersion, supportedVersions } from "../../src/model/cluster-version.js";
 import type { DataRecord, SequencedRecord } from "../../src/model/data-record.js";
 import { epoch, namespaceId, sequence, shardId, shardTime } from "../../src/model/ids.js";
 import type {
@@ -13,7 +13,7 @@ import type {
 } from "../../src/model/shard-store.js";
 import { type ConfigOptions, configRecord, emptyResult, firstEpoch } from "./requests.js";
 
-export type LoneOptions = CacheEngineOptions & {
+export type SingleShardOptions = CacheEngineOptions & {
   /** The namespace's config record; the default has id 7, name `n`, and default settings. */
   readonly config?: ConfigOptions;
   /** By default the newest. */
@@ -29,9 +29,9 @@ export class SingleShard {
   /** Each invariant check reads every item, so tests with many items check less often. */
   recordsPerCheck = 1;
 
-  constructor(options: LoneOptions = {}, beginning = firstEpoch) {
+  constructor(options: SingleShardOptions = {}, beginning = firstEpoch) {
     this.engine = createCacheEngine(options);
-    this.engine.setClusterVersion(options.clusterVersion ?? spokenVersions.newest);
+    this.engine.setClusterVersion(options.clusterVersion ?? supportedVersions.newest);
     this.store = this.engine.open(shardId(0));
     this.last = beginning - 1;
     this.log({ kind: "epoch", epoch: epoch(1) });
@@ -76,15 +76,15 @@ export class SingleShard {
     const out = emptyResult();
     const hit = this.store.read(namespaceId(namespace), utf8(key), shardTime(this.now), out);
     if (!hit) return undefined;
-    const { version, expiresAt, writtenAt, reveals } = out;
-    return { version, expiresAt, writtenAt, reveals, value: fromUtf8(out.value) };
+    const { version, expiresAt, writtenAt, dependsOn } = out;
+    return { version, expiresAt, writtenAt, dependsOn, value: fromUtf8(out.value) };
   }
 
   /** The sequence that a miss reveals. */
   revealedByMiss(key: string, namespace = 7): number {
     const out = emptyResult();
     const hit = this.store.read(namespaceId(namespace), utf8(key), shardTime(this.now), out);
-    return hit ? Number.NaN : out.reveals;
+    return hit ? Number.NaN : out.dependsOn;
   }
 
   /** Returns those of `keys` that are stored, without affecting the eviction order. */

@@ -27,39 +27,39 @@ const upper = { lo: slot(middle), hi: slot(16_383) };
 
 /** A shard and the two that `fork` creates from it, which share one sequence counter. */
 class Halves {
-  readonly lone: SingleShard;
+  readonly source: SingleShard;
   #upper: ShardStore | undefined;
 
   constructor(config: ConfigOptions = {}) {
-    this.lone = new SingleShard({ config });
+    this.source = new SingleShard({ config });
   }
 
   fork(): this {
     const parts = [{ shard: shardId(1), slots: upper }];
-    this.#upper = this.lone.engine.fork(shardId(0), lower, parts)[0];
+    this.#upper = this.source.engine.fork(shardId(0), lower, parts)[0];
     return this;
   }
 
   of(key: string): ShardStore {
     const isUpper = this.#upper !== undefined && slotOfText(key) >= middle;
-    return isUpper ? (this.#upper as ShardStore) : this.lone.store;
+    return isUpper ? (this.#upper as ShardStore) : this.source.store;
   }
 
   get stores(): ShardStore[] {
-    return this.#upper === undefined ? [this.lone.store] : [this.lone.store, this.#upper];
+    return this.#upper === undefined ? [this.source.store] : [this.source.store, this.#upper];
   }
 
   /** Applies a record to the half that owns its key, or to both if it has no key. */
   log(record: DataRecord): void {
-    this.lone.last++;
+    this.source.last++;
     const stores = "key" in record ? [this.of(new TextDecoder().decode(record.key))] : this.stores;
     for (const store of stores) {
-      store.apply(sequence(this.lone.last), record, shardTime(this.lone.now));
+      store.apply(sequence(this.source.last), record, shardTime(this.source.now));
     }
   }
 
   send(request: MutationRequest): Evaluation {
-    const context = { now: shardTime(this.lone.now), last: sequence(this.lone.last) };
+    const context = { now: shardTime(this.source.now), last: sequence(this.source.last) };
     const key = "key" in request ? new TextDecoder().decode(request.key) : "";
     const evaluation = this.of(key).evaluate(request, context);
     if (evaluation.kind === "apply") for (const record of evaluation.records) this.log(record);
@@ -91,13 +91,14 @@ describe("a store that is split", () => {
   it("matches an unsplit store at every step", () => {
     fc.assert(
       fc.property(fc.array(anyStep, { minLength: 20, maxLength: 120 }), fc.nat(60), (steps, at) => {
-        const [whole, halves] = [new Halves(), new Halves()];
-        for (const key of keys) for (const one of [whole, halves]) one.send(setRequest(key, "old"));
+        const [unsplit, halves] = [new Halves(), new Halves()];
+        for (const key of keys)
+          for (const one of [unsplit, halves]) one.send(setRequest(key, "old"));
         for (const [index, { op, key, size }] of steps.entries()) {
           if (index === Math.min(at, steps.length - 1)) halves.fork();
-          if (op === "tidy") halves.lone.engine.maintain();
+          if (op === "tidy") halves.source.engine.maintain();
           if (op === "walk") for (const store of halves.stores) store.walk(size * 2 ** 25, 200);
-          for (const one of [whole, halves]) one.lone.now += 7;
+          for (const one of [unsplit, halves]) one.source.now += 7;
           const more = { ttl: size % 3 === 0 ? 50 : ("none" as const), tags: ["red"] };
           const requests: Record<string, MutationRequest> = {
             set: setRequest(key, "x".repeat(size), {
@@ -111,14 +112,14 @@ describe("a store that is split", () => {
           };
           const request = requests[op];
           if (request !== undefined) {
-            const { existed: _, ...answer } = { existed: false, ...halves.send(request) };
-            expect(whole.send(request)).toMatchObject(answer);
+            const { existed: _, ...result } = { existed: false, ...halves.send(request) };
+            expect(unsplit.send(request)).toMatchObject(result);
           }
           if (op === "time") {
-            for (const one of [whole, halves])
-              one.log({ kind: "time", now: shardTime(one.lone.now) });
+            for (const one of [unsplit, halves])
+              one.log({ kind: "time", now: shardTime(one.source.now) });
           }
-          expect(halves.item(key)).toEqual(whole.item(key));
+          expect(halves.item(key)).toEqual(unsplit.item(key));
         }
         for (const store of halves.stores) store.checkInvariants();
         const items = (one: Halves) =>
@@ -126,7 +127,7 @@ describe("a store that is split", () => {
             .flatMap((store) => [...store.walk(0, Number.MAX_SAFE_INTEGER).items])
             .map(({ key, version, expiresAt }) => `${key} ${version} ${expiresAt}`)
             .sort();
-        expect(items(halves)).toEqual(items(whole));
+        expect(items(halves)).toEqual(items(unsplit));
       }),
       { numRuns: 60, interruptAfterTimeLimit: 20_000 },
     );
@@ -138,9 +139,9 @@ describe("a store that is split", () => {
     const one = keys.find((key) => slotOfText(key) < middle) ?? "";
     const other = keys.find((key) => slotOfText(key) >= middle) ?? "";
     halves.send(request(other));
-    const began = halves.lone.last;
+    const began = halves.source.last;
     halves.send(invalidateRequest(["red"]));
-    const tables = toHex(halves.lone.store.exportTables());
+    const tables = toHex(halves.source.store.exportTables());
     halves.fork();
     for (const store of halves.stores) expect(toHex(store.exportTables())).toBe(tables);
     expect(halves.send(request(other))).toMatchObject({ kind: "answer", status: "REPEATED" });
@@ -159,14 +160,14 @@ describe("a store that is split", () => {
     halves.fork();
     const half = configRecord({ config, shareBytes: shareBytes / 2 });
     for (const store of halves.stores)
-      store.apply(sequence(++halves.lone.last), half, shardTime(1));
+      store.apply(sequence(++halves.source.last), half, shardTime(1));
     for (let at = 0; at < 400; at++) {
       halves.send(setRequest(`new-${at}`, "x".repeat(40)));
       // Shared overhead is rounded when it is divided between the halves.
       expect(halves.held().bytes).toBeLessThanOrEqual(shareBytes + 1000);
-      if (at % 100 === 99) halves.lone.engine.maintain();
+      if (at % 100 === 99) halves.source.engine.maintain();
     }
-    while (halves.lone.engine.maintain());
+    while (halves.source.engine.maintain());
     for (const store of halves.stores) {
       for (const record of store.overflow(1000)) halves.log(record);
       const [stats] = store.stats();
@@ -187,19 +188,19 @@ describe("a store that is split", () => {
     const listed: string[] = [];
     /** Lists some keys of a store, and returns the next cursor. */
     const list = (store: ShardStore, from: number): number => {
-      const { entries, to } = store.keys(namespaceId(7), from, query, shardTime(halves.lone.now));
+      const { entries, to } = store.keys(namespaceId(7), from, query, shardTime(halves.source.now));
       listed.push(...entries.map(({ key }) => fromUtf8(key)));
       return to;
     };
     let started = 0;
-    while (started < walkEnd / 3) started = list(halves.lone.store, started);
+    while (started < walkEnd / 3) started = list(halves.source.store, started);
     halves.fork();
     const cursors = halves.stores.map(() => started);
     while (cursors.some((cursor) => cursor < walkEnd)) {
       for (const [at, store] of halves.stores.entries()) {
         cursors[at] = list(store, cursors[at] ?? walkEnd);
       }
-      halves.lone.engine.maintain();
+      halves.source.engine.maintain();
     }
     expect(listed.sort()).toEqual(names.sort());
   });
@@ -207,10 +208,10 @@ describe("a store that is split", () => {
   it("hands its items to the remaining halves when one is dropped", () => {
     const halves = new Halves();
     for (const key of keys) halves.send(setRequest(key, "v"));
-    halves.fork().lone.engine.drop(shardId(1));
+    halves.fork().source.engine.drop(shardId(1));
     const mine = keys.filter((key) => slotOfText(key) < middle);
-    while (halves.lone.engine.maintain());
-    expect(halves.lone.store.walk(0, walkEnd).items).toHaveLength(mine.length);
-    expect(halves.lone.engine.bytesUsed()).toBe(halves.lone.store.stats()[0]?.bytes);
+    while (halves.source.engine.maintain());
+    expect(halves.source.store.walk(0, walkEnd).items).toHaveLength(mine.length);
+    expect(halves.source.engine.bytesUsed()).toBe(halves.source.store.stats()[0]?.bytes);
   });
 });

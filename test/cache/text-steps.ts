@@ -15,9 +15,9 @@ import { addNote, dropNotes, notesOf } from "./paged-notes.js";
 export const textSteps: StepProgram = (payload, items) => {
   const call = payloadBytes(payload);
   if (isCoordination(call)) return coordinate(call, items);
-  const [action = "", ...words] = fromUtf8(call).split(" ");
+  const [action = "", ...args] = fromUtf8(call).split(" ");
   const hasValue = action === "put" || action === "note";
-  const keys = (hasValue ? words.slice(1) : words).map(utf8);
+  const keys = (hasValue ? args.slice(1) : args).map(utf8);
   const write = (key: Uint8Array, text: string): void => {
     items.set(key, utf8(text), { ttl: "none", tags: [] });
   };
@@ -26,10 +26,10 @@ export const textSteps: StepProgram = (payload, items) => {
     return item === undefined ? "-" : fromUtf8(item.value);
   };
   for (const key of keys) {
-    if (action === "put") write(key, words[0] ?? "");
+    if (action === "put") write(key, args[0] ?? "");
     if (action === "add") write(key, String((Number(read(key)) || 0) + 1));
     if (action === "fail") write(key, "half");
-    if (action === "note") addNote(items, key, words[0] ?? "");
+    if (action === "note") addNote(items, key, args[0] ?? "");
     if (action === "drop") dropNotes(items, key);
   }
   if (action === "take") {
@@ -40,6 +40,6 @@ export const textSteps: StepProgram = (payload, items) => {
     return utf8(item);
   }
   if (action === "fail") throw new CacheError("INVALID_ARGUMENT", "the program gives up");
-  const isNoted = action === "note" || action === "drop" || action === "notes";
-  return utf8(keys.map((key) => (isNoted ? notesOf(items, key) : read(key))).join(" "));
+  const isPaged = action === "note" || action === "drop" || action === "notes";
+  return utf8(keys.map((key) => (isPaged ? notesOf(items, key) : read(key))).join(" "));
 };

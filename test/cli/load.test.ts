@@ -72,8 +72,8 @@ describe("a trace", () => {
       plain.replaceAll("\n", "\r"),
       marked.replaceAll("\n", "\r\n"),
     ];
-    const wanted = ["a", Buffer.from("bücher/7").toString("latin1"), "a"];
-    for (const form of forms) expect(await keysOf(await traceFile(form))).toEqual(wanted);
+    const expected = ["a", Buffer.from("bücher/7").toString("latin1"), "a"];
+    for (const form of forms) expect(await keysOf(await traceFile(form))).toEqual(expected);
     const long = many.map((key) => `${key}\r\n`).join("");
     expect(await keysOf(await traceFile(Buffer.from(`\ufeff${long}`, "utf16le")))).toEqual(many);
   });
@@ -105,8 +105,8 @@ describe("a trace", () => {
   });
 
   it("that is truncated is an error", async () => {
-    const whole = gzipSync(many.join("\n"));
-    const path = await traceFile(whole.subarray(0, whole.length >> 1));
+    const complete = gzipSync(many.join("\n"));
+    const path = await traceFile(complete.subarray(0, complete.length >> 1));
     await expect(keysOf(path)).rejects.toThrow(/unexpected end of file/);
     // A trace short enough to be read completely before the first key is requested.
     const args = [...at, "replay", await traceFile(gzipSync("a\nb\n").subarray(0, 20))];

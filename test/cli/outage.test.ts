@@ -56,10 +56,10 @@ describe("without a majority", () => {
     "losses",
   ])("%s starts with a staleness warning, on stderr in JSON mode", async (line) => {
     const staleWarning = /^Possibly stale: no leader; showing node n1's view from 3m ago\.\n\n/;
-    const people = await cachectl([...at, ...line.split(" ")]);
-    expect([people.code, people.out]).toEqual([0, expect.stringMatching(staleWarning)]);
-    const program = await cachectlJson([...at, ...line.split(" ")]);
-    expect([program.code, program.err]).toEqual([
+    const human = await cachectl([...at, ...line.split(" ")]);
+    expect([human.code, human.out]).toEqual([0, expect.stringMatching(staleWarning)]);
+    const machine = await cachectlJson([...at, ...line.split(" ")]);
+    expect([machine.code, machine.err]).toEqual([
       0,
       expect.stringMatching(/^cachectl: Possibly stale: no leader; .*\n$/),
     ]);
@@ -114,9 +114,9 @@ describe("health", () => {
     nodes: readonly NodeView[] = [node("n1"), node("n2"), node("n3")],
     lostVotes: readonly string[] = [],
   ) => {
-    const whole = { total: 8, serving: 8, underReplicated: 0, unserved: [], shortOfCopies: [] };
+    const healthy = { total: 8, serving: 8, underReplicated: 0, unserved: [], shortOfCopies: [] };
     const votes = { voters: [], silentVoters: [], lostVotes };
-    const all = { leader: "n1", nodes, shards: { ...whole, ...shards }, copies: 2, ...votes };
+    const all = { leader: "n1", nodes, shards: { ...healthy, ...shards }, copies: 2, ...votes };
     return healthIn(all as unknown as ClusterStatus);
   };
 

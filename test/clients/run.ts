@@ -10,7 +10,7 @@ import { Redis } from "ioredis";
 import { until } from "../eventually.js";
 import { Balancer } from "../queues/balancer.js";
 import { BenchCluster } from "../support/cluster.js";
-import { type BenchOptions, type BenchResult, runBench, say } from "../support/command-line.js";
+import { type BenchOptions, type BenchResult, log, runBench } from "../support/command-line.js";
 
 const nodes = ["n1", "n2", "n3"];
 const lists = 16;
@@ -28,7 +28,7 @@ class Writer {
   #child: ChildProcess | undefined;
   #failure: string | undefined;
   #crashes = 0;
-  #answered = 0;
+  #completed = 0;
 
   constructor([library, program, file]: (typeof libraries)[number], mode: string, ports: number[]) {
     this.name = `${library}/${mode}`;
@@ -42,18 +42,18 @@ class Writer {
   }
 
   #start(program: string, args: string[]): void {
-    const child = spawn(program, args, { env: { ...process.env, FIRST: `${this.#answered}` } });
+    const child = spawn(program, args, { env: { ...process.env, FIRST: `${this.#completed}` } });
     this.#child = child;
     let lastLog = "";
     createInterface(child.stderr).on("line", (line) => {
       lastLog = line;
     });
     createInterface(child.stdout).on("line", (line) => {
-      this.#answered++;
+      this.#completed++;
       if (line.startsWith("ok ")) this.acknowledged.push(line.slice(3));
       else this.errors.push(line);
     });
-    child.on("error", (error) => say(`${this.name}: ${error.message}`));
+    child.on("error", (error) => log(`${this.name}: ${error.message}`));
     child.on("close", (code, signal) => {
       // phpredis 5 crashes on some redirections, also with Redis; PHP-FPM would restart it too.
       if (program === "php" && signal === "SIGSEGV" && ++this.#crashes < 10)
@@ -76,7 +76,7 @@ class Writer {
     const keys = Array.from({ length: lists }, (_, at) => `${this.name}:${at}`);
     const stored = (await Promise.all(keys.map((key) => redis.lrange(key, 0, -1)))).flat();
     const distinct = new Set(stored);
-    for (const error of new Set(this.errors)) say(`  ${this.name}: ${error}`);
+    for (const error of new Set(this.errors)) log(`  ${this.name}: ${error}`);
     return {
       writes: acknowledged.length,
       lost: acknowledged.filter((number) => !distinct.has(number)).length,
@@ -108,13 +108,13 @@ async function check({ basePort }: BenchOptions): Promise<BenchResult> {
     await progress();
     for (const how of ["terminate", "kill"] as const) {
       for (const node of how === "kill" ? nodes.slice(0, 1) : nodes) {
-        say(`${how} ${node}`);
+        log(`${how} ${node}`);
         const program = cluster.program(node);
         program[how]();
         await program.ended();
         await delay(2000);
         program.start();
-        await cluster.untilWhole();
+        await cluster.untilHealthy();
         await progress();
       }
       const redis = new Redis(balancer.port, "127.0.0.1");

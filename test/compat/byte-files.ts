@@ -26,11 +26,11 @@ export function sampleOf(format: string, name: string): { value: unknown; versio
 }
 
 /** One sample's bytes. */
-export type Written = { readonly name: string; readonly bytes: Uint8Array };
+export type EncodedSample = { readonly name: string; readonly bytes: Uint8Array };
 
 const lineDigits = 96;
 
-export function toText(all: readonly Written[]): string {
+export function toText(all: readonly EncodedSample[]): string {
   return all
     .map(({ name, bytes }) => {
       const digits = Buffer.from(bytes).toString("hex");
@@ -40,7 +40,7 @@ export function toText(all: readonly Written[]): string {
     .join("");
 }
 
-export function fromText(text: string): Written[] {
+export function fromText(text: string): EncodedSample[] {
   return text
     .split(/^(?=\S)/m)
     .map((block) => block.split("\n"))

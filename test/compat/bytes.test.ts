@@ -12,9 +12,9 @@ import { applyCommand, initialControlState } from "../../src/control/commands/ap
 import { stateHash } from "../../src/control/state/state-hash.js";
 import { CacheError } from "../../src/model/cache-error.js";
 import { fromText, sampleOf } from "./byte-files.js";
-import { completed, formats } from "./formats.js";
+import { formats, upgradeSample } from "./formats.js";
 import { hashOfLongLog } from "./long-log.js";
-import { leftBy, releases } from "./releases.js";
+import { readFixture, releases } from "./releases.js";
 
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString("hex");
 
@@ -29,19 +29,19 @@ function readable(value: unknown): unknown {
 
 for (const release of releases) {
   describe(`release ${release.commit.slice(0, 7)}`, () => {
-    const written = fromText(leftBy(release, "bytes.txt"));
+    const written = fromText(readFixture(release, "bytes.txt"));
 
     for (const format of new Set(written.map(({ name }) => name.replace(/\/.*/, "")))) {
       it(`encoded ${format} like the current code`, () => {
         for (const { name, bytes } of written.filter((one) => one.name.startsWith(`${format}/`))) {
-          const today = formats[format];
-          const value = today?.decode(bytes, release.clusterVersion);
+          const current = formats[format];
+          const value = current?.decode(bytes, release.clusterVersion);
           const expected = sampleOf(format, name.slice(format.length + 1)).value;
           if (format !== "tables") {
             expect({ [name]: readable(value) }).toMatchObject({ [name]: readable(expected) });
           }
-          const again = today?.encode(value as never, release.clusterVersion);
-          expect({ [name]: again && hex(again) }).toEqual({ [name]: hex(bytes) });
+          const reencoded = current?.encode(value as never, release.clusterVersion);
+          expect({ [name]: reencoded && hex(reencoded) }).toEqual({ [name]: hex(bytes) });
         }
       });
     }
@@ -49,15 +49,15 @@ for (const release of releases) {
     it("built the same tables from records as the current code", () => {
       for (const { name, bytes } of written.filter((one) => one.name.startsWith("tables/"))) {
         const { value, version } = sampleOf("tables", name.slice("tables/".length));
-        const made = completed("tables", value, { from: version, to: release.clusterVersion });
-        const again = formats["tables"]?.encode(made as never, release.clusterVersion);
-        expect({ [name]: again && hex(again) }).toEqual({ [name]: hex(bytes) });
+        const made = upgradeSample("tables", value, { from: version, to: release.clusterVersion });
+        const reencoded = formats["tables"]?.encode(made as never, release.clusterVersion);
+        expect({ [name]: reencoded && hex(reencoded) }).toEqual({ [name]: hex(bytes) });
       }
     });
 
     it("reached the same control state after every entry", () => {
       let state = initialControlState;
-      for (const { name, bytes } of fromText(leftBy(release, "logs.txt"))) {
+      for (const { name, bytes } of fromText(readFixture(release, "logs.txt"))) {
         const [index = "", hash = "", kind] = name.split(" ");
         if (index === "state") {
           expect(hex(encodeControlState(state))).toBe(hex(bytes));
@@ -73,7 +73,7 @@ for (const release of releases) {
     });
 
     it("evicted the same entries from full tables as the current code", () => {
-      const match = /^long (\w+)/m.exec(leftBy(release, "logs.txt"));
+      const match = /^long (\w+)/m.exec(readFixture(release, "logs.txt"));
       expect(hashOfLongLog().toString(16).padStart(8, "0")).toBe(match?.[1]);
     });
   });

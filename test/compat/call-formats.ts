@@ -54,22 +54,22 @@ export const callFormat = {
   },
   decode(bytes: Uint8Array): Call {
     const { calls, sent } = callsFrom(1);
-    let heard: Omit<Call, "id"> | undefined;
+    let received: Omit<Call, "id"> | undefined;
     for (const method of methods) {
       calls.serve(method, ({ payload, remaining, reply }) => {
-        heard = { method, remaining, payload };
+        received = { method, remaining, payload };
         reply(new Uint8Array());
       });
     }
     calls.receiveCall(peer, bytes);
-    if (heard === undefined) throw new Error("no handler received the request");
+    if (received === undefined) throw new Error("no handler received the request");
     // An empty response contains only the request ID.
-    return { ...heard, id: new Reader(onlyPayload(sent)).varint() };
+    return { ...received, id: new Reader(onlyPayload(sent)).varint() };
   },
 };
 
 /** A response: the request ID and the payload. */
-export const answerFormat = {
+export const responseFormat = {
   encode({ id, payload }: Reply): Uint8Array {
     const empty = new Uint8Array();
     const { calls, sent } = callsFrom(1);
@@ -84,17 +84,17 @@ export const answerFormat = {
   decode(bytes: Uint8Array): Reply {
     const id = new Reader(bytes).varint();
     const { calls } = callsFrom(id);
-    let heard: Uint8Array | undefined;
+    let received: Uint8Array | undefined;
     const request = {
       method: "status",
       payload: new Uint8Array(),
       deadline: 1 as Instant,
     } as const;
     calls.call({ to: peer, ...request, decode: (payload) => payload }, (outcome) => {
-      if (outcome.kind === "answered") heard = outcome.answer;
+      if (outcome.kind === "answered") received = outcome.answer;
     });
     calls.receiveResponse(peer, bytes);
-    if (heard === undefined) throw new Error("no caller received the response");
-    return { id, payload: heard };
+    if (received === undefined) throw new Error("no caller received the response");
+    return { id, payload: received };
   },
 };

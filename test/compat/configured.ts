@@ -8,7 +8,7 @@ import { type NodeConfig, nodeFlags, readNodeConfig } from "../../src/server/con
 type Plain = Readonly<Record<string, unknown>>;
 
 /** A file or a command line, and the configuration that results from it. */
-export type Configured = {
+export type ConfigSample = {
   readonly file?: Plain;
   readonly words?: readonly string[];
   readonly config: Plain;

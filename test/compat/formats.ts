@@ -56,7 +56,7 @@ import {
 } from "../../src/service/invalidation/reach-message.js";
 import { traceRequest, traceResponse } from "../../src/service/invalidation/receipts.js";
 import { positionRequest, positionResponse } from "../../src/service/replica-reads.js";
-import { answerFormat, callFormat } from "./call-formats.js";
+import { callFormat, responseFormat } from "./call-formats.js";
 
 /** How one kind of message or record is written and read. */
 export type Format = {
@@ -181,7 +181,7 @@ export const formats: Readonly<Record<string, Format>> = {
   "namespace-config": part(namespaceConfig.write, namespaceConfig.read),
   tables,
   call: callFormat,
-  answer: answerFormat,
+  answer: responseFormat,
   forward: forwardRequest,
   "forward-answer": forwardResponse,
   "forward-2": forwardFormats[1].question,
@@ -222,7 +222,7 @@ export function formatOf(name: string): Format {
 }
 
 /** An older sample with the newer fields added, as when a node decodes it from an older peer. */
-export function completed(
+export function upgradeSample(
   name: string,
   value: unknown,
   { from, to }: { readonly from: ClusterVersion; readonly to: ClusterVersion },

@@ -33,9 +33,9 @@ export function hashOfLongLog(): number {
     apply({ kind: "failover", fence: undefined, items: [item], reason: "empty" });
   }
   // Applying every request would be slow, and only the last ones affect the state.
-  const answer = { ok: true, index, conflicts: [], value: 0 } as const;
+  const success = { ok: true, index, conflicts: [], value: 0 } as const;
   const rows = Array.from({ length: limits.adminRequestsMax - 1 }, (_, at) => {
-    return [`request-${at}`, { index: at + 1, result: answer }] as const;
+    return [`request-${at}`, { index: at + 1, result: success }] as const;
   });
   state = { ...state, requests: new Map(rows) };
   for (const id of ["a", "b", "c"]) apply({ kind: "flush-namespace", name: "default" }, id);

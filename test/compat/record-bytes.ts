@@ -3,7 +3,7 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { samplesByVersion, toText } from "./byte-files.js";
-import { completed, formatOf } from "./formats.js";
+import { formatOf, upgradeSample } from "./formats.js";
 
 const [folder = ".", newest = "1"] = process.argv.slice(2);
 const clusterVersion = Number(newest);
@@ -14,7 +14,7 @@ const written = samplesByVersion.slice(0, clusterVersion).flatMap((samples, inde
     return Object.entries(values).map(([example, value]) => ({
       name: `${name}/${example}`,
       bytes: format.encode(
-        completed(name, value, { from: index + 1, to: clusterVersion }) as never,
+        upgradeSample(name, value, { from: index + 1, to: clusterVersion }) as never,
         clusterVersion,
       ),
     }));

@@ -18,7 +18,7 @@ removeOnExit(scratch);
 async function start(): Promise<MixedCluster> {
   const cluster = await MixedCluster.start({ build: home, shards: 4, hasRedis: true });
   await cluster.until("has its version", ({ version }) => version === Number(clusterVersion));
-  await cluster.untilWhole();
+  await cluster.untilHealthy();
   const { admin } = cluster.client;
   for (const [name, config] of Object.entries({ jobs: queueConfig, linked: linkedConfig })) {
     await admin.waitEffective(name, (await admin.createNamespace(name, config)).index);
@@ -40,7 +40,7 @@ async function record(): Promise<void> {
   const items = source.client.namespace("linked");
   await items.invalidateKeys(["delivered"], { wait: "all", timeoutMs: 30_000 });
   await source.until("has no backlog", () => worker.status()[0]?.pending === 0);
-  await target.leave(join(scratch, "crashed"));
+  await target.killAndCopy(join(scratch, "crashed"));
   writeFileSync(join(folder, "journals.br"), packed(join(scratch, "crashed")));
 
   await items.delete("in-backlog");
@@ -50,7 +50,7 @@ async function record(): Promise<void> {
   await source.client.admin.users.create("shop", [{ role: "writer", namespaces: "jobs" }]);
   const exporting = [join(home, "dist/cli/cachectl.js"), "export", "--endpoints", cache];
   writeFileSync(join(folder, "policy.yaml"), execFileSync(process.execPath, exporting));
-  await source.rest(join(scratch, "stopped"));
+  await source.stopAndCopy(join(scratch, "stopped"));
   writeFileSync(join(folder, "linked.br"), packed(join(scratch, "stopped")));
 }
 

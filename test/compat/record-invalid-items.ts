@@ -4,8 +4,8 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Redis } from "ioredis";
+import { fill } from "./checkpoint-items.js";
 import { acceptingRelease, invalidItemsFile, invalidTags } from "./invalid-items.js";
-import { fill } from "./kept-items.js";
 import { packed } from "./stores.js";
 import { MixedCluster } from "./upgrade/mixed-cluster.js";
 import { buildOf } from "./upgrade/release-build.js";
@@ -15,7 +15,7 @@ try {
   const build = buildOf(acceptingRelease);
   await using cluster = await MixedCluster.start({ build, shards: 4, hasRedis: true });
   await cluster.until("has version 3", ({ version }) => version === 3);
-  await cluster.untilWhole();
+  await cluster.untilHealthy();
   await fill(cluster.client, cluster.redisPort);
   const redis = new Redis(cluster.redisPort, { db: 3 });
   // The replicas keep these values, since they cannot decode the records that replace them.
@@ -26,7 +26,7 @@ try {
     await redis.set(`{${key}}later`, "valid");
   }
   redis.disconnect();
-  await cluster.rest(directory);
+  await cluster.stopAndCopy(directory);
   writeFileSync(invalidItemsFile, packed(directory));
 } finally {
   rmSync(directory, { recursive: true, force: true });

@@ -9,7 +9,7 @@ import { stateHash } from "../../src/control/state/state-hash.js";
 import { defaultNamespaceConfig } from "../../src/model/namespace-config.js";
 import { resolve, stepArbitrary } from "../control/commands/random-commands.js";
 import { Machine } from "../control/machine.js";
-import { toText, type Written } from "./byte-files.js";
+import { type EncodedSample, toText } from "./byte-files.js";
 import { hashOfLongLog } from "./long-log.js";
 
 /** Together they reach every branch of the state machine that any of 1500 such logs reaches. */
@@ -17,7 +17,7 @@ const seeds = [7, 377, 123, 192, 441, 572, 62];
 const stepsPerSeed = 60;
 
 const [folder = "."] = process.argv.slice(2);
-const written: Written[] = [];
+const written: EncodedSample[] = [];
 const hex = (hash: number): string => hash.toString(16).padStart(8, "0");
 
 /** A state machine whose log is recorded. */
@@ -33,7 +33,7 @@ class RecordedMachine extends Machine {
   }
 }
 
-function begun(): RecordedMachine {
+function bootstrapped(): RecordedMachine {
   const machine = new RecordedMachine();
   machine.bootstrap(4);
   for (const node of ["n1", "n2", "n3"]) machine.register(node);
@@ -43,7 +43,7 @@ function begun(): RecordedMachine {
 }
 
 for (const seed of seeds) {
-  const machine = begun();
+  const machine = bootstrapped();
   for (const step of fc.sample(stepArbitrary, { seed, numRuns: stepsPerSeed })) {
     const requestId = step.requestId && `${step.requestId}-${machine.index % 7}`;
     machine.apply(resolve(machine.state, step), requestId === undefined ? {} : { requestId });
@@ -54,7 +54,7 @@ for (const seed of seeds) {
 }
 
 /** Rejected commands that the random logs do not cover. */
-const machine = begun();
+const machine = bootstrapped();
 const config = defaultNamespaceConfig;
 const refused: Command[] = [
   { kind: "create-namespace", name: "", config },

@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type * as sdk from "../../src/sdk/index.js";
 import { type CacheClient, text } from "../../src/sdk/index.js";
-import { fill } from "./kept-items.js";
+import { fill } from "./checkpoint-items.js";
 import { packed, type StoredFacts } from "./stores.js";
 import { MixedCluster } from "./upgrade/mixed-cluster.js";
 import { buildOf } from "./upgrade/release-build.js";
@@ -24,7 +24,7 @@ const namespaces: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   passing: {},
 };
 
-async function live(cluster: MixedCluster, build: string): Promise<void> {
+async function exercise(cluster: MixedCluster, build: string): Promise<void> {
   const { client } = cluster;
   const { admin } = client;
   for (const [name, config] of Object.entries(namespaces)) {
@@ -37,28 +37,28 @@ async function live(cluster: MixedCluster, build: string): Promise<void> {
   const holders = new Set(first?.record.inSync.map(({ node }) => String(node)));
   const to = ["n1", "n2", "n3"].find((node) => !holders.has(node)) ?? "n1";
   await admin.moveShard({ shard: 0, to, reason: "to have moved one" });
-  await cluster.untilWhole();
+  await cluster.untilHealthy();
   await admin.splitShard({ shard: 1, reason: "to have split one" });
-  await cluster.untilWhole();
+  await cluster.untilHealthy();
   await admin.failover({ shard: 2, reason: "to have handed one over" });
   await admin.setNodeState({ node: "n2", state: "DRAINING", reason: "to have drained one" });
   await admin.setNodeState({ node: "n2", state: "ACTIVE", reason: "enough" });
-  await cluster.untilWhole();
+  await cluster.untilHealthy();
   // The crash may lose n3's unreplicated writes.
-  const writing = writeOn(client);
+  const writing = writeKeys(client);
   await cluster.crash("n3");
   await writing;
-  await cluster.revive("n3", build);
+  await cluster.restart("n3", build);
 }
 
-async function writeOn(client: CacheClient): Promise<void> {
+async function writeKeys(client: CacheClient): Promise<void> {
   const items = client.namespace("default", { codec: text });
   const keys = Array.from({ length: 2000 }, (_, at) => `key-${at}`);
   await Promise.allSettled(keys.map((key) => items.set(key, "value")));
 }
 
 /** Everything that operators see, as reported by the release's own client. */
-async function knownBy(cluster: MixedCluster, build: string): Promise<StoredFacts> {
+async function factsOf(cluster: MixedCluster, build: string): Promise<StoredFacts> {
   const { connect }: typeof sdk = await import(`${build}/dist/src/sdk/index.js`);
   const { admin } = await connect({ endpoints: cluster.endpoints });
   const { index, stateHash } = await cluster.untilAgreed();
@@ -83,17 +83,17 @@ function jsonByRows(facts: StoredFacts): string {
 }
 
 /** Stops a cluster that holds items of each kind: it writes checkpoints (PROTOCOL §12). */
-async function leaveItems(build: string): Promise<void> {
+async function recordCheckpoints(build: string): Promise<void> {
   const directory = mkdtempSync(join(tmpdir(), "holdfast-items-"));
   try {
     await using cluster = await MixedCluster.start({ build, shards, hasRedis: true });
     await cluster.until("has the newest version", ({ version }) => {
       return version === Number(clusterVersion);
     });
-    await cluster.untilWhole();
+    await cluster.untilHealthy();
     await fill(cluster.client, cluster.redisPort);
-    await cluster.untilWhole();
-    await cluster.rest(directory);
+    await cluster.untilHealthy();
+    await cluster.stopAndCopy(directory);
     writeFileSync(join(folder, "items.br"), packed(directory));
   } finally {
     rmSync(directory, { recursive: true, force: true });
@@ -101,21 +101,21 @@ async function leaveItems(build: string): Promise<void> {
 }
 
 const build = buildOf(commit);
-if (Number(clusterVersion) > 1) await leaveItems(build);
-const kept = mkdtempSync(join(tmpdir(), "holdfast-kept-"));
+if (Number(clusterVersion) > 1) await recordCheckpoints(build);
+const dataDir = mkdtempSync(join(tmpdir(), "holdfast-kept-"));
 try {
   await using cluster = await MixedCluster.start({ build, shards });
-  await cluster.untilWhole();
-  await live(cluster, build);
-  const facts = await knownBy(cluster, build);
-  await cluster.leave(kept);
+  await cluster.untilHealthy();
+  await exercise(cluster, build);
+  const facts = await factsOf(cluster, build);
+  await cluster.killAndCopy(dataDir);
   // Also record a store that starts from a snapshot instead of a log.
   const main = join(build, "dist/src/server/main.js");
-  const from = ["--recover-from", join(kept, "n1"), "--data", join(kept, "recovered")];
+  const from = ["--recover-from", join(dataDir, "n1"), "--data", join(dataDir, "recovered")];
   execFileSync(process.execPath, [main, "--id", "n1", ...from]);
-  writeFileSync(join(folder, "stores.br"), packed(kept));
+  writeFileSync(join(folder, "stores.br"), packed(dataDir));
   writeFileSync(join(folder, "known.json"), jsonByRows(facts));
 } finally {
-  rmSync(kept, { recursive: true, force: true });
+  rmSync(dataDir, { recursive: true, force: true });
 }
 process.exit(0);

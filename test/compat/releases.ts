@@ -22,6 +22,6 @@ export function folderOf(release: Release): string {
 }
 
 /** Reads a text file recorded for a release. */
-export function leftBy(release: Release, name: string): string {
+export function readFixture(release: Release, name: string): string {
   return readFileSync(join(folderOf(release), name), "utf8");
 }

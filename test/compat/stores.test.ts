@@ -17,10 +17,10 @@ import { cachectl } from "../cli/run-cachectl.js";
 import { eventually } from "../eventually.js";
 import { home } from "../house/scratch.js";
 import { startOneNode } from "../server/one-node.js";
+import { filled, readBack } from "./checkpoint-items.js";
 import { durableSince, queueContents, readQueue } from "./durable-items.js";
 import { invalidItemsFile, invalidTags } from "./invalid-items.js";
-import { filled, readBack } from "./kept-items.js";
-import { folderOf, leftBy, releases } from "./releases.js";
+import { folderOf, readFixture, releases } from "./releases.js";
 import { type StoredFacts, unpack } from "./stores.js";
 import { MixedCluster } from "./upgrade/mixed-cluster.js";
 
@@ -45,7 +45,7 @@ async function stateIn(
 
 for (const release of releases) {
   describe(`stores of release ${release.commit.slice(0, 7)}`, () => {
-    const facts: StoredFacts = JSON.parse(leftBy(release, "known.json"));
+    const facts: StoredFacts = JSON.parse(readFixture(release, "known.json"));
     const populate = (folder: string) =>
       unpack(readFileSync(join(folderOf(release), "stores.br")), folder);
     let folder = "";
@@ -78,7 +78,7 @@ for (const release of releases) {
 
     it("can start a cluster on the current code", async () => {
       await using cluster = await MixedCluster.start({ build: home, shards: 1, populate });
-      await cluster.untilWhole();
+      await cluster.untilHealthy();
       const { admin } = cluster.client;
       const namespaces = await admin.namespaces();
       const policies = facts.namespaces.map(({ effectiveVersion: _, ...policy }) => policy);
@@ -87,8 +87,8 @@ for (const release of releases) {
       // Copy progress is reported by live nodes, and is not persisted.
       const operations = facts.operations.map(({ progress: _, ...operation }) => operation);
       // New events follow those already in the stores.
-      const begun = await admin.operations({ ended: true });
-      expect(begun.slice(0, operations.length)).toMatchObject(operations);
+      const listed = await admin.operations({ ended: true });
+      expect(listed.slice(0, operations.length)).toMatchObject(operations);
       const [history, losses] = [await admin.history(), await admin.losses()];
       expect(history.slice(0, facts.history.length)).toMatchObject(facts.history);
       expect(losses.slice(0, facts.losses.length)).toMatchObject(facts.losses);
@@ -103,7 +103,7 @@ for (const release of releases) {
       const bytes = readFileSync(join(folderOf(release), "items.br"));
       const options = { build: home, shards: 1, populate: (at: string) => unpack(bytes, at) };
       await using cluster = await MixedCluster.start({ ...options, hasRedis: true });
-      await cluster.untilWhole();
+      await cluster.untilHealthy();
       expect(await readBack(cluster.client, cluster.redisPort)).toEqual(filled);
     });
   });
@@ -119,14 +119,14 @@ for (const release of releases.filter(({ clusterVersion }) => clusterVersion >= 
 
     it("wrote journals that restore a durable namespace after a crash", async () => {
       await using cluster = await startFrom("journals.br");
-      await cluster.untilWhole();
+      await cluster.untilHealthy();
       expect(await eventually(() => readQueue(cluster.redisPort))).toEqual(queueContents);
     });
 
     it("wrote a policy that still applies, and a link that resumes without a gap", async () => {
       await using source = await startFrom("linked.br");
       await using target = await startOneNode();
-      await source.untilWhole();
+      await source.untilHealthy();
       expect(await eventually(() => readQueue(source.redisPort))).toEqual(queueContents);
       const cache = source.endpoints.join();
       const policy = ["-f", pathOf("policy.yaml"), "--prune", "--timeout=60s", "--endpoints"];
@@ -164,7 +164,7 @@ it("checkpoints with invalid items lose only those, and report them", async () =
     populate,
     hasRedis: true,
   });
-  const { nodes } = await cluster.untilWhole();
+  const { nodes } = await cluster.untilHealthy();
   expect(await readBack(cluster.client, cluster.redisPort)).toEqual(filled);
   const redis = new Redis(cluster.redisPort, { db: 3 });
   const keys = Object.keys(invalidTags);

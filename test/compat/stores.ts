@@ -19,14 +19,14 @@ export type StoredFacts = {
 };
 
 /** Transient files that are specific to one process or machine. */
-const passing = /(?:^|\/)(?:LOCK|LOG|LOG\.old|config\.json|node\.log|node\.out)$/;
+const transient = /(?:^|\/)(?:LOCK|LOG|LOG\.old|config\.json|node\.log|node\.out)$/;
 
 /** Packs all files in a directory into one buffer. */
 export function packed(folder: string): Buffer {
   const paths = readdirSync(folder, { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile())
     .map((entry) => relative(folder, join(entry.parentPath, entry.name)))
-    .filter((path) => !passing.test(path))
+    .filter((path) => !transient.test(path))
     .sort();
   const files = new Map(paths.map((path) => [path, readFileSync(join(folder, path))]));
   const { BROTLI_PARAM_LGWIN, BROTLI_MAX_WINDOW_BITS } = constants;

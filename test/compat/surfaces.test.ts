@@ -2,9 +2,9 @@
 // configuration still exist, and nothing new is required.
 import { describe, expect, it } from "vitest";
 import { defaultShardCount } from "../../src/model/first-shards.js";
-import { type Configured, configOf, configOfArgs } from "./configured.js";
-import { leftBy, releases } from "./releases.js";
-import { broken, surfaces } from "./surfaces.js";
+import { type ConfigSample, configOf, configOfArgs } from "./configured.js";
+import { readFixture, releases } from "./releases.js";
+import { breakingChanges, surfaces } from "./surfaces.js";
 
 const currentLines = new Map<string, readonly string[]>();
 /** The current release's lines, computed once for all comparisons. */
@@ -18,13 +18,13 @@ for (const release of releases) {
   describe(`code written against ${release.commit.slice(0, 7)}`, () => {
     for (const name of Object.keys(surfaces)) {
       it(`finds all of ${name} unchanged`, async () => {
-        const old = leftBy(release, name).trimEnd().split("\n");
-        expect(broken(old, await linesOf(name))).toEqual([]);
+        const old = readFixture(release, name).trimEnd().split("\n");
+        expect(breakingChanges(old, await linesOf(name))).toEqual([]);
       });
     }
 
     it("yields the same node configuration", () => {
-      const configured: Configured[] = JSON.parse(leftBy(release, "configured.json"));
+      const configured: ConfigSample[] = JSON.parse(readFixture(release, "configured.json"));
       for (const { file, words, config } of configured) {
         const current = file === undefined ? configOfArgs(words ?? []) : configOf(file);
         // The shard count applies only to a new cluster, which splits its shards as it grows.
@@ -50,7 +50,7 @@ describe("a public interface", () => {
     "cachectl get",
     "cachectl get (1) <key>",
   ];
-  const brokenByAdding = (...lines: string[]): string[] => broken(old, [...old, ...lines]);
+  const brokenByAdding = (...lines: string[]): string[] => breakingChanges(old, [...old, ...lines]);
 
   it("may grow", () => {
     const lines = ["connect(2?): string", "ConnectOptions.far?: string", "cachectl get --far"];
@@ -63,12 +63,12 @@ describe("a public interface", () => {
   it("may replace a named options type with a wider one", () => {
     const named = ["flush(2?): AdminOptions", "AdminOptions.timeoutMs?: number"];
     const wider = ["flush(2?).timeoutMs?: number", "flush(2?).wait?: boolean", named[1] ?? ""];
-    expect(broken(named, wider)).toEqual([]);
-    expect(broken(named, wider.slice(1))).toContain(`gone: ${named[0]}`);
+    expect(breakingChanges(named, wider)).toEqual([]);
+    expect(breakingChanges(named, wider.slice(1))).toContain(`gone: ${named[0]}`);
   });
 
   it("may not remove anything", () => {
-    expect(broken(old, old.slice(1))).toEqual([`gone: ${old[0]}`]);
+    expect(breakingChanges(old, old.slice(1))).toEqual([`gone: ${old[0]}`]);
   });
 
   it("may not add required inputs", () => {

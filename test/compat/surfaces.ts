@@ -17,21 +17,21 @@ export const surfaces: Readonly<Record<string, () => string[] | Promise<string[]
 };
 
 /** The breaking changes: removed lines and new requirements. */
-export function broken(old: readonly string[], now: readonly string[]): string[] {
+export function breakingChanges(old: readonly string[], now: readonly string[]): string[] {
   const [before, after] = [new Set(old), new Set(now)];
-  const isThere = (line: string): boolean => {
+  const exists = (line: string): boolean => {
     // A flag's placeholder is only documentation, and may change.
     const flag = /^(?:holdfast|npm start) --\S+ /.exec(line)?.[0];
     // A line without a kind or value may have one now.
     const hasKind = now.some((one) => one.startsWith(flag ?? `${line} `));
-    return after.has(line) || after.has(widened(line)) || hasKind || takesAllOf(line, old, now);
+    return after.has(line) || after.has(widened(line)) || hasKind || acceptsAllOf(line, old, now);
   };
-  const gone = old.filter((line) => !isThere(line)).map((line) => `gone: ${line}`);
-  const asked = now
+  const removed = old.filter((line) => !exists(line)).map((line) => `gone: ${line}`);
+  const required = now
     .filter((line) => !before.has(line))
-    .filter((line) => isDemand(line, old))
+    .filter((line) => isNewRequirement(line, old))
     .map((line) => `now demanded: ${line}`);
-  return [...gone, ...asked];
+  return [...removed, ...required];
 }
 
 /** A parameter that took a record of strings may also accept numbers and booleans. */
@@ -41,7 +41,7 @@ function widened(line: string): string {
 }
 
 /** Whether a parameter's named type was replaced by one that accepts all the old values. */
-function takesAllOf(line: string, old: readonly string[], now: readonly string[]): boolean {
+function acceptsAllOf(line: string, old: readonly string[], now: readonly string[]): boolean {
   const { what, type } = /^(?<what>.+\(\d+\??\)): (?<type>\w+)$/.exec(line)?.groups ?? {};
   const membersOf = (lines: readonly string[], name: string | undefined): string[] =>
     lines.filter((one) => one.startsWith(`${name}.`)).map((one) => one.slice(`${name}`.length));
@@ -50,14 +50,16 @@ function takesAllOf(line: string, old: readonly string[], now: readonly string[]
   const named = now.filter((one) => one.startsWith(`${what}: `)).map((one) => one.split(": ")[1]);
   return [what, ...named].some((name) => {
     const members = membersOf(now, name);
-    const isMore = (member: string): boolean => !wanted.includes(member);
+    const isAdded = (member: string): boolean => !wanted.includes(member);
     const isOptional = (member: string): boolean => /^\.\w+\?/.test(member);
-    return wanted.every((one) => members.includes(one)) && members.filter(isMore).every(isOptional);
+    return (
+      wanted.every((one) => members.includes(one)) && members.filter(isAdded).every(isOptional)
+    );
   });
 }
 
 /** Match a required parameter, option, argument or flag (`what`) and its owner (`of`). */
-const demands = [
+const requirementPatterns = [
   /^(?<what>(?<of>.+)\(\d+\))(?::|\.)/,
   /^(?<what>(?<of>.+\(\d+\??\)|\w+Options)\.\w+):/,
   /^(?<what>(?<of>cachectl.*) \(\d+\)) </,
@@ -65,8 +67,8 @@ const demands = [
 ];
 
 /** Whether the line adds a requirement to an existing API. */
-function isDemand(line: string, old: readonly string[]): boolean {
-  return demands.some((pattern) => {
+function isNewRequirement(line: string, old: readonly string[]): boolean {
+  return requirementPatterns.some((pattern) => {
     const { of, what } = pattern.exec(line)?.groups ?? {};
     if (of === undefined || what === undefined) return false;
     const isOld = old.some((one) => one.startsWith(of) && !/^\w/.test(one.slice(of.length)));

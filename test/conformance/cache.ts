@@ -42,23 +42,23 @@ export function cacheConformance(open: () => Cache, pass: (ms: number) => void =
   });
 
   it("describes invalid arguments", async () => {
-    const wrong = (value: unknown) => value as never;
+    const invalid = (value: unknown) => value as never;
     const cache = open().namespace("default", { codec: text });
     const calls: (() => Promise<unknown>)[] = [
-      () => cache.get(wrong(new Uint16Array([321]))),
+      () => cache.get(invalid(new Uint16Array([321]))),
       () => cache.increment("n", 1.5),
-      () => cache.set("k", "v", { ifVersion: wrong("3") }),
+      () => cache.set("k", "v", { ifVersion: invalid("3") }),
       () => cache.set("k", "v", { ttlJitterPct: 0.5 }),
-      () => cache.invalidateKeys(wrong("abc")),
-      () => cache.getOrLoad("k", wrong(undefined)),
-      () => cache.getOrLoadMany(wrong("ab"), async () => []),
-      () => open().invalidateTags(wrong(undefined)),
+      () => cache.invalidateKeys(invalid("abc")),
+      () => cache.getOrLoad("k", invalid(undefined)),
+      () => cache.getOrLoadMany(invalid("ab"), async () => []),
+      () => open().invalidateTags(invalid(undefined)),
     ];
     for (const call of calls) expect(await code(call())).toBe("INVALID_ARGUMENT");
-    const [pair] = await cache.setMany([wrong(null)]);
+    const [pair] = await cache.setMany([invalid(null)]);
     expect(pair).toMatchObject({ code: "INVALID_ARGUMENT" });
-    expect(() => open().on(wrong("bogus"), () => {})).toThrow(/one of topology/);
-    expect(() => open().session(wrong(5))).toThrow(/must be a string/);
+    expect(() => open().on(invalid("bogus"), () => {})).toThrow(/one of topology/);
+    expect(() => open().session(invalid(5))).toThrow(/must be a string/);
   });
 
   it("reads and updates TTLs", async () => {
@@ -125,13 +125,13 @@ export function cacheConformance(open: () => Cache, pass: (ms: number) => void =
 
   it("serves softly invalidated items only to loading reads", async () => {
     const soft = { soft: true };
-    const ways = [
+    const invalidations = [
       (key: string) => items().invalidateKeys([key], soft),
       (key: string) => items().invalidateTags([key], soft),
       (key: string) => open().invalidateTags([key], soft),
       () => items().invalidateAll(soft),
     ];
-    for (const invalidate of ways) {
+    for (const invalidate of invalidations) {
       const [key = ""] = fresh("soft");
       await items().set(key, "old", { tags: [key], graceMs: 600_000 });
       await invalidate(key);
@@ -155,16 +155,16 @@ export function cacheConformance(open: () => Cache, pass: (ms: number) => void =
   it("loads many keys with one call, each once", async () => {
     const keys = fresh("m1", "m2", "m3");
     await items().set(keys[1] ?? "", "set");
-    const asked: string[][] = [];
+    const requested: string[][] = [];
     const load = async (missing: readonly string[]) => {
-      asked.push([...missing]);
+      requested.push([...missing]);
       return missing.map((key) => (key === keys[2] ? undefined : key.toUpperCase()));
     };
     const wanted = [...keys, ...keys.slice(0, 1)];
     const expected = [keys[0]?.toUpperCase(), "set", undefined, keys[0]?.toUpperCase()];
     expect(await items().getOrLoadMany(wanted, load)).toEqual(expected);
     expect(await items().getOrLoadMany(wanted, load)).toEqual(expected);
-    expect(asked).toEqual([[keys[0], keys[2]]]);
+    expect(requested).toEqual([[keys[0], keys[2]]]);
   });
 
   it("rejects a batch loader result that omits missing keys", async () => {

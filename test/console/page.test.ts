@@ -96,7 +96,7 @@ describe.skipIf(noBrowser !== undefined)("the console's page", () => {
     const dialog = page.getByRole("dialog", { name: "Fail over shard 5?" });
     await page.keyboard.press("Escape");
     await dialog.waitFor({ state: "hidden" });
-    expect(source.asked).toEqual([]);
+    expect(source.actions).toEqual([]);
     await page.getByRole("button", { name: "Fail over…" }).click();
     source.refusal = new CacheError("CONFLICT", "no copy is <b>in sync</b>");
     await dialog.getByRole("button", { name: "Fail over" }).click();
@@ -107,7 +107,7 @@ describe.skipIf(noBrowser !== undefined)("the console's page", () => {
     const { primary, copies } = source.shards[5] ?? {};
     expect(copies).not.toContain(primary);
     const request = { kind: "fail-over", shard: 5, to: copies?.[0] };
-    expect(source.asked).toEqual([
+    expect(source.actions).toEqual([
       expect.objectContaining(request),
       expect.objectContaining(request),
     ]);
@@ -128,7 +128,7 @@ describe.skipIf(noBrowser !== undefined)("the console's page", () => {
     const dialog = page.getByRole("dialog", { name: "Move 200 MB from prices to sessions?" });
     await dialog.getByRole("button", { name: "Move" }).click();
     await dialog.waitFor({ state: "hidden" });
-    expect(source.asked).toMatchObject([{ kind: "move-memory", bytes: 200 * 2 ** 20 }]);
+    expect(source.actions).toMatchObject([{ kind: "move-memory", bytes: 200 * 2 ** 20 }]);
     expect(faults).toEqual([]);
     await page.close();
   });
@@ -144,7 +144,7 @@ describe.skipIf(noBrowser !== undefined)("the console's page", () => {
     await page.getByRole("button", { name: "Apply" }).click();
     await page.getByRole("dialog").waitFor({ state: "hidden" });
     const change = { namespace: "sessions", version: 5, config: { eviction: "lru" } };
-    expect(source.asked).toEqual([
+    expect(source.actions).toEqual([
       expect.objectContaining({ ...change, isTrial: true }),
       expect.objectContaining({ ...change, isTrial: false }),
     ]);

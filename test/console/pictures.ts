@@ -22,7 +22,7 @@ for (const nodes of [3, 100]) {
   const http = new HttpServer({ ...listener, console: new Console(source, openGuard) });
   const address = `127.0.0.1:${await freePort()}`;
   await http.listen(address);
-  for (const [look, width, colorScheme] of [
+  for (const [variant, width, colorScheme] of [
     ["light", 1360, "light"],
     ["dark", 1360, "dark"],
     ["phone", 390, "light"],
@@ -33,7 +33,10 @@ for (const nodes of [3, 100]) {
     for (const name of ["cluster", "traffic", "activity", "hot-keys"]) {
       await page.goto(`http://${address}/#${name}`);
       await page.getByRole("status").first().waitFor();
-      await page.screenshot({ path: join(folder, `${name}-${nodes}-${look}.png`), fullPage: true });
+      await page.screenshot({
+        path: join(folder, `${name}-${nodes}-${variant}.png`),
+        fullPage: true,
+      });
     }
     await page.close();
   }

@@ -19,7 +19,7 @@ const slotMs = 20_000;
 const slots = 16_384;
 const gib = 2 ** 30;
 
-const busy: Readonly<Record<string, number>> = {
+const requestRates: Readonly<Record<string, number>> = {
   sessions: 5200,
   products: 2900,
   prices: 1400,
@@ -37,7 +37,7 @@ export class SimulatedSource implements ConsoleSource {
     Promise.resolve({ clientCount: 0, clients: [], slow: [], rejections: [], silentNodes: [] });
   readonly self = "n1";
   readonly release = "0.1.0";
-  readonly asked: Action[] = [];
+  readonly actions: Action[] = [];
   readonly nodeViews: NodeView[];
   readonly shards: ShardView[];
   problems: readonly string[] = [];
@@ -88,11 +88,11 @@ export class SimulatedSource implements ConsoleSource {
   }
 
   act(action: Action, _viewer: unknown, respond: (error: CacheError | undefined) => void): void {
-    this.asked.push(action);
+    this.actions.push(action);
     respond(this.refusal);
   }
 
-  memory(_question: unknown, respond: (report: MemoryReport) => void): void {
+  memory(_request: unknown, respond: (report: MemoryReport) => void): void {
     const group = { items: 9000, bytes: gib, unreadBytes: gib / 4, unobservedBytes: 0 };
     const live = { ...group, lastingBytes: 0 };
     const key = Buffer.from(`<img src=x>:${"long".repeat(40)}`);
@@ -108,7 +108,12 @@ export class SimulatedSource implements ConsoleSource {
     const sizes = { maxBytes: gib, items: 9000, bytes: gib, observedMs: 1e6, sampledReads: 1e5 };
     const move = { from: "prices", to: "sessions", bytes: 200 * 2 ** 20 };
     respond({
-      namespaces: Object.keys(busy).map((namespace) => ({ namespace, contents, curve, ...sizes })),
+      namespaces: Object.keys(requestRates).map((namespace) => ({
+        namespace,
+        contents,
+        curve,
+        ...sizes,
+      })),
       advice: [{ ...move, missesPerSecond: 100, missesPerSecondAfter: 97 }],
       nodes: [],
       silentNodes: [],
@@ -122,7 +127,7 @@ export class SimulatedSource implements ConsoleSource {
       cluster: { name: "c", isWell: problems.length === 0, problems, copies: 2, version: 2, nodes },
       shards,
       traffic: this.#traffic(),
-      namespaces: Object.keys(busy).map(namespaceView),
+      namespaces: Object.keys(requestRates).map(namespaceView),
       operations: [
         {
           id: 7,
@@ -170,7 +175,7 @@ export class SimulatedSource implements ConsoleSource {
       passedMs: now % slotMs,
       slots: Array.from({ length: 180 }, (_, back) => {
         const at = present - 179 + back;
-        const rows = Object.entries(busy).map(([name, rate]) => rowOf(name, rate, at));
+        const rows = Object.entries(requestRates).map(([name, rate]) => rowOf(name, rate, at));
         return { at, rows: [rowOf("", 9772, at), ...rows] };
       }),
     };

@@ -15,12 +15,12 @@ import { initialControlState } from "../../src/control/state/control-state.js";
 import { brokenState } from "../../src/control/state/invariants.js";
 import { stateHash } from "../../src/control/state/state-hash.js";
 import { errorTable } from "../../src/model/cache-error.js";
-import { spokenVersions } from "../../src/model/cluster-version.js";
+import { supportedVersions } from "../../src/model/cluster-version.js";
 import { settingRows } from "../../src/model/namespace-config.js";
 import { defaultSettings } from "../../src/model/settings.js";
 import { type Machine, shards, threeNodes } from "./machine.js";
 
-const { newest } = spokenVersions;
+const { newest } = supportedVersions;
 
 const parameters = { seed: 20_250_102, numRuns: 300 };
 const counter = fc.maxSafeNat() as fc.Arbitrary<never>;

@@ -139,8 +139,8 @@ export class Machine {
   }
 
   setState(node: string, state: "ACTIVE" | "DRAINING" | "GONE"): Command {
-    const asked = { state, resting: false, reason: "asked" } as const;
-    return { kind: "set-node-state", node: this.member(node), ...asked };
+    const fields = { state, resting: false, reason: "asked" } as const;
+    return { kind: "set-node-state", node: this.member(node), ...fields };
   }
 
   /** History rows of a kind, without their times. */

@@ -5,7 +5,7 @@ import { mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { BenchCluster } from "../support/cluster.js";
-import { readFlags, runMain, say } from "../support/command-line.js";
+import { log, readFlags, runMain } from "../support/command-line.js";
 import { RedisProcess, redisVersion } from "../support/redis-server.js";
 import { type BurstReport, LoaderFleet } from "./loaders/fleet.js";
 
@@ -15,7 +15,7 @@ const burst = { prefix: "cold", keys: 1000, callers: 10_000, timeoutMs: 10_000 }
 type Run = { readonly name: string; readonly color: string; readonly report: BurstReport };
 
 async function onHoldfast(basePort: number): Promise<Run[]> {
-  say("starting 3 nodes");
+  log("starting 3 nodes");
   await using cluster = await BenchCluster.start({ nodes: 3, basePort });
   const { admin } = cluster.client;
   const address = cluster.addresses.join(",");
@@ -34,7 +34,7 @@ async function onHoldfast(basePort: number): Promise<Run[]> {
 async function onRedis(port: number): Promise<Run[]> {
   const version = redisVersion();
   if (version === undefined) {
-    say("Redis is not installed: skipped (apt-get install redis-server)");
+    log("Redis is not installed: skipped (apt-get install redis-server)");
     return [];
   }
   await using peer = await RedisProcess.start({ port });
@@ -53,8 +53,8 @@ function page(runs: readonly Run[]): string {
       const [x, y] = [(at / lastMs) * width, height - (running / most) * height];
       return `${x.toFixed(1)},${y.toFixed(1)}`;
     });
-    const look = `fill="none" stroke="${color}" stroke-width="2"`;
-    return `<polyline ${look} points="${points.join(" ")}"/>`;
+    const style = `fill="none" stroke="${color}" stroke-width="2"`;
+    return `<polyline ${style} points="${points.join(" ")}"/>`;
   });
   const rows = runs.map(({ name, color, report: { loads, most: peak, failed, tookMs } }) => {
     const cells = [loads, peak, failed, `${tookMs} ms`].map((cell) => `<td>${cell}</td>`);

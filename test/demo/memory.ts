@@ -8,8 +8,8 @@ import { memoryText } from "../../cli/output/memory-text.js";
 import { Random } from "../../src/base/random.js";
 import { text } from "../../src/sdk/index.js";
 import { BenchCluster } from "../support/cluster.js";
-import { readFlags, runMain, say } from "../support/command-line.js";
-import { processorUsOfThreads } from "../support/machine.js";
+import { log, readFlags, runMain } from "../support/command-line.js";
+import { processCpuUs } from "../support/machine.js";
 import { zipf } from "../support/traces/draws.js";
 
 const flags = readFlags({ quick: false, "base-port": 9401 });
@@ -39,7 +39,7 @@ runMain("demo:memory", async () => {
   const archive = await create("archive", { max_bytes: "16mb", eviction: "none" });
   const random = new Random(1);
   const [pageOf, userOf] = [zipf(random, 200, 0.9), zipf(random, 3000, 0.6)];
-  const patient = { timeoutMs: 60_000 };
+  const longTimeout = { timeoutMs: 60_000 };
 
   async function inBatches(count: number, work: (at: number) => Promise<unknown>): Promise<void> {
     for (let from = 0; from < count; from += 50) {
@@ -52,34 +52,33 @@ runMain("demo:memory", async () => {
     let misses = 0;
     await inBatches(reads, async (at) => {
       const [user, page] = [`user:${userOf()}:profile`, `/products/${pageOf()}`];
-      if ((await users.get(user, patient)) === undefined) {
+      if ((await users.get(user, longTimeout)) === undefined) {
         misses++;
-        await users.set(user, "u".repeat(900), { ttl: "1h", ...patient });
+        await users.set(user, "u".repeat(900), { ttl: "1h", ...longTimeout });
       }
-      if (at % 4 > 0 || (await pages.get(page, patient)) !== undefined) return;
-      await pages.set(page, "p".repeat(4000), { tags: [`product:${at}`], ...patient });
+      if (at % 4 > 0 || (await pages.get(page, longTimeout)) !== undefined) return;
+      await pages.set(page, "p".repeat(4000), { tags: [`product:${at}`], ...longTimeout });
     });
     return 1 - misses / reads;
   }
 
   /** The CPU milliseconds that each node uses during `work`. */
   async function costOf(work: () => Promise<unknown>): Promise<number[]> {
-    const used = () =>
-      ["n1", "n2", "n3"].map((id) => processorUsOfThreads(cluster.program(id).pid ?? 0));
+    const used = () => ["n1", "n2", "n3"].map((id) => processCpuUs(cluster.program(id).pid ?? 0));
     const before = used();
     await work();
     return used().map((us, at) => Math.round((us - (before[at] ?? 0)) / 1000));
   }
 
-  say("filling");
-  await inBatches(archived, (at) => archive.set(`order:${at}`, "o".repeat(100), patient));
-  await archive.set("export:2025", "e".repeat(900_000), patient);
-  say("reading");
+  log("filling");
+  await inBatches(archived, (at) => archive.set(`order:${at}`, "o".repeat(100), longTimeout));
+  await archive.set("export:2025", "e".repeat(900_000), longTimeout);
+  log("reading");
   const hitRatio = await traffic(readCount);
-  const report = await admin.memory.report(patient);
+  const report = await admin.memory.report(longTimeout);
   console.log(memoryText(report, { isSingle: false, prefix: undefined }));
 
-  say("waiting for balance=auto, and measuring what reports cost meanwhile");
+  log("waiting for balance=auto, and measuring what reports cost meanwhile");
   const idleMs = await costOf(() => delay(windowMs));
   const askedMs = await costOf(async () => {
     for (
@@ -87,20 +86,23 @@ runMain("demo:memory", async () => {
       Date.now() < end;
       await delay(Math.min(5000, windowMs))
     ) {
-      await admin.memory.report(patient);
+      await admin.memory.report(longTimeout);
     }
   });
   const reportsCorePct = askedMs.map((ms, at) => (100 * (ms - (idleMs[at] ?? 0))) / windowMs);
   console.log(JSON.stringify({ idleMs, askedMs, reportsCorePct }));
-  const sizeOfUsers = async () => (await admin.namespace("users", patient)).config.maxBytes;
+  const sizeOfUsers = async () => (await admin.namespace("users", longTimeout)).config.maxBytes;
   const end = Date.now() + stepMsMax;
   while ((await sizeOfUsers()) === 2 ** 19 && Date.now() < end) await delay(5000);
   const steppedBytes = (await sizeOfUsers()) - 2 ** 19;
 
   const doubled = report.namespaces.find(({ namespace }) => namespace === "users")?.curve[3];
-  await admin.memory.move({ from: "pages", to: "users", bytes: 2 ** 19 - steppedBytes }, patient);
+  await admin.memory.move(
+    { from: "pages", to: "users", bytes: 2 ** 19 - steppedBytes },
+    longTimeout,
+  );
   // Start from empty, as when the curve was measured.
-  await admin.flushNamespace("users", patient);
+  await admin.flushNamespace("users", longTimeout);
   const realHitRatio = await traffic(readCount);
   console.log(
     JSON.stringify({ hitRatio, steppedBytes, promised: doubled?.hitRatio, realHitRatio }),

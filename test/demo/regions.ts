@@ -3,7 +3,7 @@
 
 import { propertyTable } from "../../cli/output/table.js";
 import { oneWayMs, type RegionClient, RegionCluster } from "../bench/regions/region-cluster.js";
-import { readFlags, runMain, say } from "../support/command-line.js";
+import { log, readFlags, runMain } from "../support/command-line.js";
 import { median, quantile, rounded } from "../support/samples.js";
 
 const flags = readFlags({ quick: false, "base-port": 9801 });
@@ -16,12 +16,12 @@ const readMs = flags.quick ? 300 : 3000;
 /** A clock that all processes on this machine share. */
 const clock = (): number => performance.timeOrigin + performance.now();
 
-function notify(text: string): void {
+function print(text: string): void {
   process.stdout.write(`${text}\n`);
 }
 
 function title(text: string): void {
-  notify(`\n== ${text}`);
+  print(`\n== ${text}`);
 }
 
 /** The responses that one region's readers get over an interval. */
@@ -45,20 +45,20 @@ async function change(writer: RegionClient, readers: readonly RegionClient[], va
   const seen = await Promise.all(
     readers.map(async (client) => {
       const at = await client.call("awaitValue", { key, value });
-      const way = oneWayMs(writer.region, client.region);
+      const latencyMs = oneWayMs(writer.region, client.region);
       return [
         client.region,
-        `sees ${value} after ${Math.round(at - startedAt)} ms (light: ${way})`,
+        `sees ${value} after ${Math.round(at - startedAt)} ms (light: ${latencyMs})`,
       ] as const;
     }),
   );
   await written;
-  notify(propertyTable(seen));
+  print(propertyTable(seen));
 }
 
 async function demo(): Promise<void> {
-  notify("Five nodes in three regions: eu (2, home), us (2), ap (1).");
-  notify("Round trips: eu–us 80 ms, us–ap 110 ms, eu–ap 150 ms.");
+  print("Five nodes in three regions: eu (2, home), us (2), ap (1).");
+  print("Round trips: eu–us 80 ms, us–ap 110 ms, eu–ap 150 ms.");
   await using world = await RegionCluster.start({ ...layout, basePort });
   await world.settle(home, "region");
   await world.createNamespace();
@@ -73,15 +73,15 @@ async function demo(): Promise<void> {
   title("Everybody reads, and the row changes in eu");
   const reading = Promise.all(all.map(readersOf));
   await change(eu, all, "11 €");
-  notify(propertyTable(await reading));
+  print(propertyTable(await reading));
 
   title("us is cut off from everybody");
   world.setCut(away, true);
-  notify(propertyTable(await Promise.all(all.map(readersOf))));
+  print(propertyTable(await Promise.all(all.map(readersOf))));
   await change(eu, [eu, ap], "12 €");
   await world.untilRejecting(us);
   const { times } = await us.call("tryWrites", { count: 50 });
-  notify(
+  print(
     propertyTable([
       ["us", `writes are refused, each within ${Math.ceil(quantile(times, 0.99))} ms`],
     ]),
@@ -91,7 +91,7 @@ async function demo(): Promise<void> {
   const backAt = clock();
   world.setCut(away, false);
   const at = await us.call("awaitValue", { key, value: "12 €" });
-  notify(propertyTable([["us", `sees 12 € after ${Math.round(at - backAt)} ms`]]));
+  print(propertyTable([["us", `sees 12 € after ${Math.round(at - backAt)} ms`]]));
 
   title("eu, the home region, dies");
   await world.settle(home, "region");
@@ -100,7 +100,7 @@ async function demo(): Promise<void> {
   const again = await us.call("awaitWrites", { keys: ["another"] });
   const kept = await ap.call("count", { keys: [key], value: "12 €" });
   if (kept !== 1) throw new Error("ap has lost the row");
-  notify(
+  print(
     propertyTable([
       ["us", `writes again after ${Math.round(again - killedAt)} ms`],
       ["ap", "still reads 12 €"],
@@ -108,5 +108,5 @@ async function demo(): Promise<void> {
   );
 }
 
-say("starting the nodes");
+log("starting the nodes");
 runMain("demo:regions", demo);

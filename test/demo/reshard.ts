@@ -8,7 +8,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { slotOfText } from "../../src/model/slot.js";
 import { type CacheClient, text } from "../../src/sdk/index.js";
 import { BenchCluster } from "../support/cluster.js";
-import { readFlags, runMain, say } from "../support/command-line.js";
+import { log, readFlags, runMain } from "../support/command-line.js";
 import { type Summary, summarize } from "../support/samples.js";
 import { ShardLoad } from "../support/shard-load.js";
 import { verdictOf } from "./verdict.js";
@@ -139,7 +139,7 @@ async function replaceVoter(
 }
 
 async function demo(basePort: number, isQuick: boolean) {
-  say("starting 3 nodes");
+  log("starting 3 nodes");
   await using cluster = await BenchCluster.start({ nodes: 3, basePort });
   const { client } = cluster;
   // Otherwise all five nodes would get votes, and none would be left to replace a voter.
@@ -167,9 +167,9 @@ async function demo(basePort: number, isQuick: boolean) {
     const seconds = Math.round((to - from) / 100) / 10;
     const errors = errorsNow() - before;
     steps.push({ name, seconds, errors, writePauseMs: { p50, p99, max } });
-    say(`${name}: ${seconds} s, ${errors} errors, write pause ${p50}/${p99}/${max} ms`);
+    log(`${name}: ${seconds} s, ${errors} errors, write pause ${p50}/${p99}/${max} ms`);
   };
-  say("warming up");
+  log("warming up");
   await delay(isQuick ? 0 : warmUpMs);
   await step("at rest", () => delay(isQuick ? pauseMs / 10 : pauseMs));
   const before = meter.take();

@@ -6,7 +6,7 @@ import { Redis } from "ioredis";
 import { slotOf } from "../../src/model/slot.js";
 import type { CacheClient } from "../../src/sdk/index.js";
 import { BenchCluster } from "../support/cluster.js";
-import { readFlags, runMain, say } from "../support/command-line.js";
+import { log, readFlags, runMain } from "../support/command-line.js";
 import { RedisProcess, redisVersion } from "../support/redis-server.js";
 import { summarize } from "../support/samples.js";
 import { LoaderFleet } from "./loaders/fleet.js";
@@ -24,7 +24,7 @@ type StormReport = Awaited<ReturnType<typeof runStorm>>;
 async function runStorm(fleet: LoaderFleet, prefix: string, callers: number, oldestRow = 0) {
   const burst = { prefix, keys: 1, callers, timeoutMs };
   const { responses, loads, failed, failures } = await fleet.run(burst);
-  if (failed > 0) say(`errors: ${JSON.stringify(failures)}`);
+  if (failed > 0) log(`errors: ${JSON.stringify(failures)}`);
   return {
     clients,
     requests: responses.length + failed,
@@ -43,7 +43,7 @@ type Changed = StormReport & {
 
 function printReport(name: string, report: StormReport): void {
   const { loads, errors, stale, p99Ms } = report;
-  say(`${name}: ${loads} loads, ${errors} errors, ${stale} stale, p99 ${p99Ms} ms`);
+  log(`${name}: ${loads} loads, ${errors} errors, ${stale} stale, p99 ${p99Ms} ms`);
 }
 
 /** Updates the row and invalidates its key while the load is in progress. */
@@ -74,7 +74,7 @@ async function failoversOf({ admin }: CacheClient, shard: number | undefined): P
 }
 
 async function onHoldfast(basePort: number, apart: boolean) {
-  say("starting 3 nodes and 8 applications");
+  log("starting 3 nodes and 8 applications");
   await using cluster = await BenchCluster.start({ nodes: 3, basePort });
   const { client } = cluster;
   await using fleet = await LoaderFleet.start(
@@ -141,7 +141,7 @@ async function main(): Promise<void> {
   const basePort = flags["base-port"];
   const { quiet, changed, killed } = await onHoldfast(basePort, flags.apart);
   const redis = await onRedis(basePort + 150);
-  if (typeof redis === "string") say(`Redis is ${redis}`);
+  if (typeof redis === "string") log(`Redis is ${redis}`);
   const reports = [quiet, changed, killed];
   const verdict = verdictOf({
     isCorrect: !changed.staleAfterwards && reports.every(({ stale }) => stale === 0),

@@ -15,7 +15,7 @@ import type { Pod, Secret } from "kubernetes-types/core/v1.js";
 import { home } from "../house/scratch.js";
 import { freePort } from "../support/port-block.js";
 import { hasHelm, helmProgram } from "./chart.js";
-import { untilNothing } from "./wait.js";
+import { untilUnblocked } from "./wait.js";
 
 const bin = process.env["KUBERNETES_BIN"] ?? "";
 export const hasKubernetes = bin !== "" && hasHelm;
@@ -75,7 +75,7 @@ export class ControlPlane implements AsyncDisposable {
       "disable-admission-plugins": "ServiceAccount",
       "enable-priority-and-fairness": "false",
     });
-    await untilNothing("kube-apiserver is not ready", () => {
+    await untilUnblocked("kube-apiserver is not ready", () => {
       if (this.#failure !== undefined) throw this.#failure;
       return this.call("GET", "/readyz").then(() => undefined, String);
     });

@@ -24,7 +24,7 @@ const accountFolder = "/var/run/secrets/kubernetes.io/serviceaccount";
 const removal = /was removed/;
 const syncMs = 1000;
 
-function need<T>(value: T | undefined, what: string): T {
+function required<T>(value: T | undefined, what: string): T {
   if (value === undefined) throw new Error(`there is no ${what}`);
   return value;
 }
@@ -36,7 +36,7 @@ export class Kubelet implements AsyncDisposable {
   readonly #release: Release;
   readonly #nodeFlags: readonly string[];
   readonly #pods = new Map<string, Pod>();
-  readonly #lives: Promise<void>[] = [];
+  readonly #lifecycles: Promise<void>[] = [];
   readonly #syncing: Promise<void>;
   #isStopped = false;
 
@@ -50,21 +50,21 @@ export class Kubelet implements AsyncDisposable {
 
   /** The folder with the current files of a secret, which pods mount. */
   folderOfSecret(name: string): string {
-    return this.#filled(`secret-${name}`);
+    return this.#writeFolder(`secret-${name}`);
   }
 
   get controllerLog(): string {
-    return this.#controller()?.program?.said ?? "";
+    return this.#controller()?.program?.output ?? "";
   }
 
   /** As `kubectl exec` in the controller's pod. */
   async exec(command: readonly string[]): Promise<string> {
-    return this.#exec(need(this.#controller(), "controller"), command).end();
+    return this.#exec(required(this.#controller(), "controller"), command).end();
   }
 
   /** Simulates a power failure of the pod's machine. */
   async crash(name: string): Promise<void> {
-    const pod = need(this.#pods.get(name), name);
+    const pod = required(this.#pods.get(name), name);
     pod.hasCrashed = true;
     await pod.program?.kill();
   }
@@ -77,7 +77,7 @@ export class Kubelet implements AsyncDisposable {
       pod.isDeleted = true;
       await pod.program?.kill();
     }
-    await Promise.allSettled(this.#lives);
+    await Promise.allSettled(this.#lifecycles);
   }
 
   #controller(): Pod | undefined {
@@ -88,7 +88,7 @@ export class Kubelet implements AsyncDisposable {
     const mounted = new Map<string, string>();
     for (; !this.#isStopped; await delay(syncMs)) {
       for (const [name, files] of Object.entries(await this.#release.secrets())) {
-        if (mounted.get(name) !== JSON.stringify(files)) this.#filled(`secret-${name}`, files);
+        if (mounted.get(name) !== JSON.stringify(files)) this.#writeFolder(`secret-${name}`, files);
         mounted.set(name, JSON.stringify(files));
       }
       for (const { metadata = {}, spec } of (await this.#release.pods("app")).reverse()) {
@@ -97,7 +97,7 @@ export class Kubelet implements AsyncDisposable {
         if (pod !== undefined && deletionTimestamp) pod.isDeleted = true;
         if (spec === undefined || spec.nodeName || this.unschedulable.has(name)) continue;
         // A pod that fails is an unhandled rejection, which ends the check.
-        this.#lives.push(this.#live(await this.#schedule(name, spec)));
+        this.#lifecycles.push(this.#runPod(await this.#schedule(name, spec)));
       }
     }
   }
@@ -117,7 +117,7 @@ export class Kubelet implements AsyncDisposable {
       folders[accountFolder] = secretFolder(join(this.#lan.folder, `account-${name}`), files);
     }
     for (const mount of spec.containers[0]?.volumeMounts ?? []) {
-      const { persistentVolumeClaim, configMap, secret } = need(
+      const { persistentVolumeClaim, configMap, secret } = required(
         spec.volumes?.find((one) => one.name === mount.name),
         mount.name,
       );
@@ -125,7 +125,7 @@ export class Kubelet implements AsyncDisposable {
       const own = persistentVolumeClaim?.claimName ?? `${name}-${mount.name}-${Date.now()}`;
       const map =
         configMap && (await plane.call<ConfigMap>("GET", `${path}/configmaps/${configMap.name}`));
-      folders[mount.mountPath] = this.#filled(
+      folders[mount.mountPath] = this.#writeFolder(
         secret ? `secret-${secret.secretName}` : own,
         map?.data,
       );
@@ -139,7 +139,7 @@ export class Kubelet implements AsyncDisposable {
     return pod;
   }
 
-  async #live(pod: Pod): Promise<void> {
+  async #runPod(pod: Pod): Promise<void> {
     const { plane, path } = this.#release;
     for (const container of pod.spec.initContainers ?? []) {
       pod.program = this.#run(pod, container);
@@ -163,13 +163,13 @@ export class Kubelet implements AsyncDisposable {
     let probe = startupProbe;
     let wasReady: boolean | undefined;
     for (let restarts = 0; !pod.isDeleted; await delay(syncMs)) {
-      const { isOver, said } = need(pod.program, "container");
-      if (isOver && !pod.hasCrashed) {
+      const { hasExited, output } = required(pod.program, "container");
+      if (hasExited && !pod.hasCrashed) {
         // A node may exit only when it learns of its removal, and only once.
-        if (!removal.test(said) || restarts++ > 0) throw new Error(said);
+        if (!removal.test(output) || restarts++ > 0) throw new Error(output);
         this.#startContainer(pod);
       }
-      const isReady = !probe?.httpGet || (await ask(pod, probe.httpGet)) === undefined;
+      const isReady = !probe?.httpGet || (await httpProbe(pod, probe.httpGet)) === undefined;
       if (isReady) probe = readinessProbe;
       if (isReady !== wasReady)
         await this.#release.report(pod.name, isReady ? "ready" : "unready", name);
@@ -179,7 +179,7 @@ export class Kubelet implements AsyncDisposable {
 
   /** Terminates a pod: first its preStop hook, then SIGTERM. */
   async #terminate(pod: Pod): Promise<void> {
-    const program = need(pod.program, "container");
+    const program = required(pod.program, "container");
     const startedAt = performance.now();
     const preStop = containerOf(pod).lifecycle?.preStop?.exec?.command;
     // Kubernetes continues when the hook fails, and kills it with its container.
@@ -188,11 +188,11 @@ export class Kubelet implements AsyncDisposable {
     await hook?.kill();
     const grace = (pod.spec.terminationGracePeriodSeconds ?? 30) * 1000;
     await program.stop(grace - (performance.now() - startedAt)).catch((error: unknown) => {
-      if (!removal.test(program.said)) throw error;
+      if (!removal.test(program.output)) throw error;
     });
   }
 
-  #filled(name: string, files: Readonly<Record<string, string>> = {}): string {
+  #writeFolder(name: string, files: Readonly<Record<string, string>> = {}): string {
     const folder = join(this.#lan.folder, name);
     mkdirSync(folder, { recursive: true });
     chownSync(folder, user, user);
@@ -219,36 +219,42 @@ export class Kubelet implements AsyncDisposable {
   #run({ machine, fields }: Pod, { command = [], args = [], env = [] }: Container): Program {
     const values = env.map(({ name, value, valueFrom }): [string, string] => {
       const path = valueFrom?.fieldRef?.fieldPath;
-      return [name, value ?? need(fields[path ?? ""], `value for ${name}`)];
+      return [name, value ?? required(fields[path ?? ""], `value for ${name}`)];
     });
     const filled = Object.fromEntries(values);
     const argv = [...command, ...args].map((arg) =>
-      arg.replace(/\$\((\w+)\)/g, (_all, name) => need(filled[name], `variable ${name}`)),
+      arg.replace(/\$\((\w+)\)/g, (_all, name) => required(filled[name], `variable ${name}`)),
     );
     return new Program(machine, argv, { KUBERNETES_API_URL: this.#release.plane.url, ...filled });
   }
 }
 
 function containerOf({ spec }: Pod): Container {
-  return need(spec.containers[0], "container");
+  return required(spec.containers[0], "container");
 }
 
 /** Requests a path, as a probe does. Returns the problem, or undefined on success. */
-function ask(pod: Pod, { path = "/", port, scheme }: HTTPGetAction): Promise<string | undefined> {
+function httpProbe(
+  pod: Pod,
+  { path = "/", port, scheme }: HTTPGetAction,
+): Promise<string | undefined> {
   if (scheme !== "HTTPS") throw new Error("the probes of a secure node need HTTPS");
   const number = containerOf(pod).ports?.find(({ name }) => name === port)?.containerPort;
-  const target = { host: pod.machine.address, port: need(number, `port ${port}`), path };
+  const target = { host: pod.machine.address, port: required(number, `port ${port}`), path };
   return new Promise((resolve) => {
-    const asked = request({ ...target, rejectUnauthorized: false, timeout: 5000 }, (answer) => {
-      let text = "";
-      answer.on("data", (part) => {
-        text += part;
-      });
-      answer.on("end", () => resolve(answer.statusCode === 200 ? undefined : text));
-    });
-    asked.on("timeout", () => asked.destroy(new Error("no answer in time")));
-    asked.on("error", (error) => resolve(error.message));
-    asked.end();
+    const outgoing = request(
+      { ...target, rejectUnauthorized: false, timeout: 5000 },
+      (response) => {
+        let text = "";
+        response.on("data", (part) => {
+          text += part;
+        });
+        response.on("end", () => resolve(response.statusCode === 200 ? undefined : text));
+      },
+    );
+    outgoing.on("timeout", () => outgoing.destroy(new Error("no answer in time")));
+    outgoing.on("error", (error) => resolve(error.message));
+    outgoing.end();
   });
 }
 

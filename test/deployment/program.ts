@@ -31,11 +31,11 @@ export class Program {
     }
   }
 
-  get said(): string {
+  get output(): string {
     return this.#output;
   }
 
-  get isOver(): boolean {
+  get hasExited(): boolean {
     return this.#child.exitCode !== null || this.#child.signalCode !== null;
   }
 
@@ -51,7 +51,7 @@ export class Program {
   /** Kills the process and its children, as stopping a container does. */
   async kill(): Promise<void> {
     const { pid } = this.#child;
-    if (pid === undefined || this.isOver) return;
+    if (pid === undefined || this.hasExited) return;
     process.kill(-pid, "SIGKILL");
     await this.#ended;
   }
@@ -59,11 +59,11 @@ export class Program {
   /** Stops it as an orchestrator would. @throws {Error} if it exceeds the grace period */
   async stop(graceMs: number): Promise<string> {
     this.#child.kill("SIGTERM");
-    const late = setTimeout(() => this.#child.kill("SIGKILL"), graceMs);
+    const killTimer = setTimeout(() => this.#child.kill("SIGKILL"), graceMs);
     try {
       return await this.end();
     } finally {
-      clearTimeout(late);
+      clearTimeout(killTimer);
     }
   }
 }

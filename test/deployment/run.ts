@@ -21,7 +21,7 @@ import { Kubelet, secretFolder } from "./kubelet.js";
 import { Lan, type Machine } from "./machine.js";
 import { Program } from "./program.js";
 import { scale, update } from "./scaling.js";
-import { untilNothing } from "./wait.js";
+import { untilUnblocked } from "./wait.js";
 
 const days = 10;
 const nodes = [0, 1, 2];
@@ -64,9 +64,9 @@ class Application {
     const mode = tls === undefined ? "open" : "secure";
     const args = ["node", "/opt/application/application.mjs", endpoints.join(","), mode];
     const program = new Program(machine, args);
-    await untilNothing("the application does not begin", async () => {
-      if (program.isOver) throw new Error(program.said);
-      return program.said.includes("working") ? undefined : program.said;
+    await untilUnblocked("the application does not begin", async () => {
+      if (program.hasExited) throw new Error(program.output);
+      return program.output.includes("working") ? undefined : program.output;
     });
     return new Application(machine, program);
   }
@@ -85,7 +85,10 @@ class Application {
 }
 
 /** The lifecycle test shared by Compose and systemd. */
-async function live(cluster: Cluster, application: () => Promise<Application>): Promise<void> {
+async function runLifecycle(
+  cluster: Cluster,
+  application: () => Promise<Application>,
+): Promise<void> {
   for (const node of reversed) await cluster.start(node);
   for (const node of nodes) await cluster.untilReady(node);
   say("  all are ready, started in reverse order");
@@ -208,8 +211,8 @@ class Hosts implements Cluster {
 
   async untilReady(node: number): Promise<void> {
     const { machine, program } = this.#at(node);
-    await untilNothing(`${this.#nameOf(node)} is not ready`, async () => {
-      if (program.isOver) throw new Error(program.said);
+    await untilUnblocked(`${this.#nameOf(node)} is not ready`, async () => {
+      if (program.hasExited) throw new Error(program.output);
       const check = new Program(machine, ["node", "/opt/holdfast/ready.mjs", "copies", "10"]);
       return await check.end().then(
         () => undefined,
@@ -249,7 +252,7 @@ async function compose(lan: Lan): Promise<void> {
       return [...args.slice(0, -1), `${args.at(-1)} --lease-ms ${leaseMs}`];
     },
   );
-  await live(hosts, () =>
+  await runLifecycle(hosts, () =>
     Application.start(
       lan,
       names.map((name) => `${name}:7401`),
@@ -299,7 +302,7 @@ async function systemd(lan: Lan, certificates: Certificates): Promise<void> {
     writeFileSync(join(folder, "node.json"), JSON.stringify(own));
     return args;
   });
-  await live(hosts, () =>
+  await runLifecycle(hosts, () =>
     Application.start(
       lan,
       voters.map(({ address }) => address),

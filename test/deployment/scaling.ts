@@ -4,7 +4,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import type { ClusterStatus } from "../../src/sdk/index.js";
 import type { Release } from "./control-plane.js";
 import type { Kubelet } from "./kubelet.js";
-import { untilNothing } from "./wait.js";
+import { untilUnblocked } from "./wait.js";
 
 export type Scene = {
   readonly release: Release;
@@ -25,7 +25,7 @@ export async function update(scene: Scene): Promise<void> {
     return pods.map(({ spec }) => spec?.containers[0]?.image).join();
   };
   const untilImages = (expected: string) =>
-    untilNothing(`the images are not ${expected}`, async () => {
+    untilUnblocked(`the images are not ${expected}`, async () => {
       const actual = await images();
       return actual === expected ? undefined : `${actual}\n${kubelet.controllerLog}`;
     });
@@ -74,7 +74,7 @@ export async function scale(scene: Scene): Promise<void> {
 
 /** Waits until exactly this many pods exist, and all are ready. */
 function untilPods(release: Release, count: number, selector?: string): Promise<void> {
-  return untilNothing(`there are not ${count} ready pods`, async () => {
+  return untilUnblocked(`there are not ${count} ready pods`, async () => {
     const pods = await release.pods(selector);
     const ready = pods.filter(({ status }) => status?.containerStatuses?.[0]?.ready).length;
     return pods.length === count && ready === count ? undefined : `${ready} of ${pods.length}`;
@@ -88,7 +88,7 @@ async function resize({ release, kubelet, say }: Scene, to: number): Promise<voi
   await untilPods(release, to);
   if (to === 0) return say("  no replicas");
   let summary = "";
-  await untilNothing(`the cluster does not get to ${to} nodes`, async () => {
+  await untilUnblocked(`the cluster does not get to ${to} nodes`, async () => {
     const output = await kubelet.exec(["cachectl", "status", "--json"]).catch(String);
     if (!output.startsWith("{")) return output;
     const nodes = (JSON.parse(output) as ClusterStatus).nodes.filter(

@@ -5,7 +5,7 @@ import { setTimeout as delay } from "node:timers/promises";
 const timeoutMs = 300_000;
 
 /** Polls until the result is undefined. @throws {Error} with the last result on timeout */
-export async function untilNothing(
+export async function untilUnblocked(
   what: string,
   blocker: () => Promise<string | undefined>,
 ): Promise<void> {

@@ -9,7 +9,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from "vitest
 import { build, type CapturedProcess, endOf, launch, programs } from "../built-programs.js";
 import { eventually, until } from "../eventually.js";
 import { home } from "../house/scratch.js";
-import { noPostgres, OwnPostgres, postgresPrograms } from "../origin/own-postgres.js";
+import { noPostgres, postgresPrograms, TestPostgres } from "../origin/own-postgres.js";
 import { type OneNode, startOneNode } from "../server/one-node.js";
 
 const example = (path: string): string => join(home, "docs/examples", path);
@@ -45,7 +45,7 @@ if (isMissing) process.stderr.write(`skipped: examples with a database; ${noPost
 
 describe.skipIf(isMissing)("Fastify in front of PostgreSQL", () => {
   it("reflects external database writes through the origin worker", async () => {
-    await using postgres = await OwnPostgres.start();
+    await using postgres = await TestPostgres.start();
     await postgres.sql(readFileSync(example("fastify/schema.sql"), "utf8"));
     vi.stubEnv("DATABASE_URL", postgres.url);
     vi.stubEnv("PORT", "0");
@@ -73,7 +73,7 @@ describe.skipIf(isMissing)("Fastify in front of PostgreSQL", () => {
 
 describe.skipIf(isMissing)("Drizzle queries", () => {
   it("are cached and reflect external database writes", async () => {
-    await using postgres = await OwnPostgres.start();
+    await using postgres = await TestPostgres.start();
     await postgres.sql(readFileSync(example("queries/schema.sql"), "utf8"));
     vi.stubEnv("DATABASE_URL", postgres.url);
     vi.stubEnv("PORT", "0");

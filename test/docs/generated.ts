@@ -6,18 +6,18 @@ import { expect } from "vitest";
 
 /** Fails unless the page's section is `text`. With UPDATE_DOCS set, rewrites the section. */
 export function expectSection(page: string, name: string, text: string): void {
-  const whole = readFileSync(page, "utf8");
+  const content = readFileSync(page, "utf8");
   const opening = `<!-- ${name} -->\n`;
-  const start = whole.indexOf(opening);
-  const to = whole.indexOf(`<!-- end of ${name} -->`);
+  const start = content.indexOf(opening);
+  const to = content.indexOf(`<!-- end of ${name} -->`);
   if (start < 0 || to < start) throw new Error(`${page} has no section marked "${name}"`);
   const from = start + opening.length;
   if (process.env["UPDATE_DOCS"] !== undefined) {
-    writeFileSync(page, whole.slice(0, from) + text + whole.slice(to));
+    writeFileSync(page, content.slice(0, from) + text + content.slice(to));
     return;
   }
   const hint = `${page} is out of date; run this test with UPDATE_DOCS=1`;
-  expect(whole.slice(from, to), hint).toBe(text);
+  expect(content.slice(from, to), hint).toBe(text);
 }
 
 export function table(heads: readonly string[], rows: readonly (readonly string[])[]): string {

@@ -10,8 +10,8 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { programs } from "../built-programs.js";
 import { eventually, until } from "../eventually.js";
 import { home } from "../house/scratch.js";
-import { OwnPostgres, postgresPrograms } from "../origin/own-postgres.js";
-import { clusterOfFile } from "../support/real-cluster.js";
+import { postgresPrograms, TestPostgres } from "../origin/own-postgres.js";
+import { sharedCluster } from "../support/real-cluster.js";
 import { hasRedis7, RedisProcess } from "../support/redis-server.js";
 import { codeBlocks, programOf, type ShellCommand, shellCommands } from "./code-blocks.js";
 
@@ -52,10 +52,10 @@ const isMissing = postgresPrograms() === undefined || !hasRedis7();
 if (isMissing) process.stderr.write("skipped: the guides' examples need PostgreSQL and Redis 7\n");
 
 describe.skipIf(isMissing)("the examples", () => {
-  const cluster = clusterOfFile({ flags: ["--lease-ms", "5000"] });
+  const cluster = sharedCluster({ flags: ["--lease-ms", "5000"] });
   const run = promisify(execFile);
   const children: ChildProcess[] = [];
-  let postgres: OwnPostgres;
+  let postgres: TestPostgres;
   let redis: RedisProcess;
   let purges = "";
   // Stands in for Varnish. The server of node:http would reject the method BAN.
@@ -77,7 +77,7 @@ describe.skipIf(isMissing)("the examples", () => {
   };
 
   beforeAll(async () => {
-    postgres = await OwnPostgres.start();
+    postgres = await TestPostgres.start();
     redis = await RedisProcess.start();
     await redis.client().pipeline().mset("a", "1", "b", "2").save().exec();
     await once(proxy.listen(0, "127.0.0.1"), "listening");

@@ -1,7 +1,7 @@
 // Generates the command lists of docs/reference/redis-compatibility.md from the command tables.
 // To update them: UPDATE_DOCS=1 npx vitest run test/docs/redis.test.ts
 import { it } from "vitest";
-import { allCommands, unserved } from "../../src/api/resp/all-commands.js";
+import { allCommands, unsupported } from "../../src/api/resp/all-commands.js";
 import { code, expectSection, table } from "./generated.js";
 
 const page = "docs/reference/redis-compatibility.md";
@@ -19,6 +19,6 @@ it("lists every supported command, by group", () => {
 });
 
 it("lists every unsupported command, with an alternative", () => {
-  const rows = unserved.map(([advice, names]) => [listed(names.split(/\s+/)), advice]);
+  const rows = unsupported.map(([advice, names]) => [listed(names.split(/\s+/)), advice]);
   expectSection(page, "unserved", table(["Commands", "Alternative"], rows));
 });

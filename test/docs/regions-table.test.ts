@@ -2,7 +2,7 @@
 // quotes it, so neither can change without the other.
 import { readFileSync } from "node:fs";
 import { expect, it } from "vitest";
-import { plays } from "../../jepsen-like/scenarios/directed/what-fails.js";
+import { tableCases } from "../../jepsen-like/scenarios/directed/what-fails.js";
 
 const columns = ["fails", "serves", "reads", "lost", "cure"] as const;
 
@@ -17,7 +17,7 @@ it("has a scenario for each table cell, and a cell for each scenario", () => {
       const [fails = "", ...cells] = row.split("|").slice(1, -1);
       return cells.map((cell, at) => `${fails.trim()} | ${columns[at + 1]}: ${cell.trim()}`);
     });
-  const checked = plays.flatMap(({ cells }) =>
+  const checked = tableCases.flatMap(({ cells }) =>
     columns.slice(1).flatMap((column) => {
       const cell = cells[column];
       return cell === undefined ? [] : [`${cells.fails} | ${column}: ${cell}`];

@@ -21,7 +21,7 @@ function stoppingNode() {
     shard,
     states: { n2: "ACTIVE" } as Record<string, string>,
     successors: [] as string[],
-    isGone: false,
+    hasExited: false,
   };
   let next: (() => void) | undefined;
   const options = {
@@ -56,7 +56,7 @@ function stoppingNode() {
     work?.();
   };
   depart(options, { until: instant(1000), untilCopied: instant(5000) }, () => {
-    world.isGone = true;
+    world.hasExited = true;
   });
   return { world, step };
 }
@@ -64,10 +64,10 @@ function stoppingNode() {
 it("waits until a remaining primary drops its replica from the in-sync set", () => {
   const { world, step } = stoppingNode();
   step();
-  expect(world.isGone).toBe(false);
+  expect(world.hasExited).toBe(false);
   world.shard = { ...world.shard, inSync: [member("n2")] };
   step();
-  expect(world.isGone).toBe(true);
+  expect(world.hasExited).toBe(true);
 });
 
 it("waits longer with a shard's last replica, while another node can take it", () => {
@@ -76,11 +76,11 @@ it("waits longer with a shard's last replica, while another node can take it", (
   world.shard = only;
   world.now = 1500;
   step();
-  expect(world.isGone).toBe(false);
+  expect(world.hasExited).toBe(false);
   // There is no leader to place the replica.
   world.leader = undefined;
   step();
-  expect(world.isGone).toBe(true);
+  expect(world.hasExited).toBe(true);
 });
 
 it("transfers its vote first if the remaining voters would lack a quorum", () => {
@@ -88,10 +88,10 @@ it("transfers its vote first if the remaining voters would lack a quorum", () =>
   world.shard = { primary: member("n2"), inSync: [member("n2")] };
   world.states = { n2: "ACTIVE", n3: "FENCED", n4: "ACTIVE" };
   step();
-  expect(world.isGone).toBe(false);
+  expect(world.hasExited).toBe(false);
   world.voters = ["n2", "n3", "n4"];
   step();
-  expect(world.isGone).toBe(true);
+  expect(world.hasExited).toBe(true);
 });
 
 it("waits for a membership change to finish", () => {
@@ -100,10 +100,10 @@ it("waits for a membership change to finish", () => {
   world.states = { n2: "ACTIVE", n3: "ACTIVE" };
   world.isChanging = true;
   step();
-  expect(world.isGone).toBe(false);
+  expect(world.hasExited).toBe(false);
   world.isChanging = false;
   step();
-  expect(world.isGone).toBe(true);
+  expect(world.hasExited).toBe(true);
 });
 
 it("exits only after its planned return is logged, even if all nodes stop", () => {
@@ -111,10 +111,10 @@ it("exits only after its planned return is logged, even if all nodes stop", () =
   world.shard = { primary: member("n2"), inSync: [member("n2")] };
   world.states = { n1: "ACTIVE", n2: "DRAINING" };
   step();
-  expect(world.isGone).toBe(false);
+  expect(world.hasExited).toBe(false);
   world.states = { n1: "DRAINING", n2: "DRAINING" };
   step();
-  expect(world.isGone).toBe(true);
+  expect(world.hasExited).toBe(true);
 });
 
 it("announces no shutdown without a leader or in a single-node cluster", () => {
@@ -124,7 +124,7 @@ it("announces no shutdown without a leader or in a single-node cluster", () => {
     world.states = alone ? { n1: "ACTIVE" } : { n1: "ACTIVE", n2: "DRAINING" };
     if (!alone) world.leader = undefined;
     step();
-    expect(world.isGone).toBe(true);
+    expect(world.hasExited).toBe(true);
   }
 });
 
@@ -133,14 +133,14 @@ it("times out while holding a shard's last replica", () => {
   world.shard = { primary: member("n1"), inSync: [member("n1")] };
   world.now = 5000;
   step();
-  expect(world.isGone).toBe(true);
+  expect(world.hasExited).toBe(true);
 });
 
 it("does not wait for a primary that leaves as well", () => {
   const { world, step } = stoppingNode();
   world.states["n2"] = "LEAVING";
   step();
-  expect(world.isGone).toBe(true);
+  expect(world.hasExited).toBe(true);
 });
 
 it("transfers leadership to the most up-to-date voter once its replicas are not needed", () => {
@@ -158,18 +158,18 @@ it("transfers leadership to the most up-to-date voter once its replicas are not 
   step();
   step();
   expect(world.successors).toEqual(["heir"]);
-  expect(world.isGone).toBe(false);
+  expect(world.hasExited).toBe(false);
   world.role = "follower";
   step();
-  expect(world.isGone).toBe(true);
+  expect(world.hasExited).toBe(true);
 });
 
 it("exits at its deadline even if it is still needed", () => {
   const { world, step } = stoppingNode();
   world.now = 999;
   step();
-  expect(world.isGone).toBe(false);
+  expect(world.hasExited).toBe(false);
   world.now = 1000;
   step();
-  expect(world.isGone).toBe(true);
+  expect(world.hasExited).toBe(true);
 });

@@ -51,7 +51,7 @@ function nodeOne({ mayLive = true } = {}) {
     serve: (_method: string, serve: typeof onCall) => {
       onCall = serve;
     },
-    call: (_question: unknown, done: typeof respond) => {
+    call: (_request: unknown, done: typeof respond) => {
       respond = done;
     },
   };
@@ -70,29 +70,29 @@ function nodeOne({ mayLive = true } = {}) {
   } as unknown as DuplicateNodeIdsOptions);
   return {
     cluster,
-    namesakes: duplicateIds,
+    duplicateIds,
     arrivals,
     reasons,
-    receives: (one: PeerProcess, ...others: PeerProcess[]) => receive(one, others),
-    isReceived: (by: typeof n1, admission: Admission) => onAdmission(by, admission),
-    answers: (claim: Claim) => respond?.({ kind: "answered", answer: claim }),
-    hasLease: () => {
+    admit: (one: PeerProcess, ...others: PeerProcess[]) => receive(one, others),
+    onAdmission: (by: typeof n1, admission: Admission) => onAdmission(by, admission),
+    replyToProbe: (claim: Claim) => respond?.({ kind: "answered", answer: claim }),
+    gainLease: () => {
       holdsLease = true;
     },
-    leaves: () => {
+    beginShutdown: () => {
       isLeaving = true;
     },
     /** The response of n1 to an identity probe. */
-    says: () => {
+    probeResponse: () => {
       const output: Uint8Array[] = [];
       onCall({ reply: (respond) => output.push(respond) });
       return output[0]?.at(-1);
     },
-    pass: (ms: number) => {
+    advance: (ms: number) => {
       now += ms;
     },
     /** n1's connection to n2 leads to this process at this address. */
-    reaches: (process: string, address: string) => {
+    connectTo: (process: string, address: string) => {
       reached.set(n2, {
         versions: { oldest: 1, newest: 2 },
         holdsVersion: false,
@@ -110,86 +110,86 @@ function nodeOne({ mayLive = true } = {}) {
 
 it("accepts a process with an unused id and learns its address", () => {
   const node = nodeOne();
-  expect(node.receives(second)).toBe("welcome");
+  expect(node.admit(second)).toBe("welcome");
   expect(node.arrivals).toEqual(["n2 elsewn2:7401"]);
 });
 
 it("rejects a second process once the first has confirmed its lease", () => {
   const node = nodeOne();
-  expect(node.receives(second, first)).toBe("later");
-  node.answers({ process: "first", address: "n2:7401", holdsLease: true });
+  expect(node.admit(second, first)).toBe("later");
+  node.replyToProbe({ process: "first", address: "n2:7401", holdsLease: true });
   const refusal = "duplicate node id: n2 is already running at n2:7401";
-  expect(node.receives(second, first)).toEqual({ refusal });
+  expect(node.admit(second, first)).toEqual({ refusal });
   expect(node.arrivals).toEqual([]);
 });
 
 it("does not refuse a process because of a live one that may not own the id", () => {
   const node = nodeOne();
   for (let i = 0; i < 20; i++) {
-    expect(node.receives(second, first)).toBe("later");
-    node.pass(300);
-    node.answers({ process: "first", address: "n2:7401", holdsLease: false });
+    expect(node.admit(second, first)).toBe("later");
+    node.advance(300);
+    node.replyToProbe({ process: "first", address: "n2:7401", holdsLease: false });
   }
 });
 
 it("releases the id only after the other process has been silent for a lease", () => {
   const node = nodeOne();
-  expect(node.receives(second, first)).toBe("later");
-  node.pass(1000);
-  expect(node.receives(second, first)).toBe("later");
+  expect(node.admit(second, first)).toBe("later");
+  node.advance(1000);
+  expect(node.admit(second, first)).toBe("later");
   // The new process responds at the old one's address, which does not prove that the old one is
   // alive.
-  node.answers({ process: "second", address: "n2:7401", holdsLease: false });
-  node.pass(100);
-  expect(node.receives(second, first)).toBe("welcome");
+  node.replyToProbe({ process: "second", address: "n2:7401", holdsLease: false });
+  node.advance(100);
+  expect(node.admit(second, first)).toBe("welcome");
 });
 
 it("does not consider a process dead without probing it", () => {
   const node = nodeOne();
   const alive = { process: "first", address: "n2:7401", holdsLease: false };
-  expect(node.receives(second, first)).toBe("later");
-  node.answers(alive);
-  node.pass(60_000);
-  expect(node.receives(second, first)).toBe("later");
-  node.answers(alive);
+  expect(node.admit(second, first)).toBe("later");
+  node.replyToProbe(alive);
+  node.advance(60_000);
+  expect(node.admit(second, first)).toBe("later");
+  node.replyToProbe(alive);
   // One response may be lost just before the new process disconnects for a while.
-  expect(node.receives(second, first)).toBe("later");
-  node.pass(60_000);
-  expect(node.receives(second, first)).toBe("later");
+  expect(node.admit(second, first)).toBe("later");
+  node.advance(60_000);
+  expect(node.admit(second, first)).toBe("later");
 });
 
 it("claims its id while it has a lease, and yields it on shutdown", () => {
   const node = nodeOne();
-  const without = node.says();
-  node.hasLease();
-  expect(node.says()).not.toEqual(without);
-  node.leaves();
-  expect(node.says()).toEqual(without);
+  const without = node.probeResponse();
+  node.gainLease();
+  expect(node.probeResponse()).not.toEqual(without);
+  node.beginShutdown();
+  expect(node.probeResponse()).toEqual(without);
 });
 
 it("accepts the registered process immediately, whichever connected first", () => {
-  expect(nodeOne().receives(first, second)).toBe("welcome");
+  expect(nodeOne().admit(first, second)).toBe("welcome");
 });
 
 it("exits naming both addresses if another process owns the id, unless it has a lease", () => {
   const node = nodeOne();
-  node.isReceived(n2, { refusal: "duplicate node id: n1 is already running at tn2:7401" });
+  node.onAdmission(n2, { refusal: "duplicate node id: n1 is already running at tn2:7401" });
   expect(node.reasons).toEqual([
     "duplicate node id: n1 is already running at tn2:7401; this process (one:1, " +
       "listening on 0.0.0.0:1) exits: use another --id, or stop the other one",
   ]);
-  node.hasLease();
-  node.isReceived(n2, { refusal: "duplicate node id: n1 is already running at tn2:7401" });
+  node.gainLease();
+  node.onAdmission(n2, { refusal: "duplicate node id: n1 is already running at tn2:7401" });
   expect(node.reasons).toHaveLength(1);
 });
 
 it("stays out of Raft while a peer probes for another process with its id", () => {
   const node = nodeOne();
-  expect(node.namesakes.isSuspected).toBe(false);
-  node.isReceived(n2, "later");
-  expect(node.namesakes.isSuspected).toBe(true);
-  node.isReceived(n2, "welcome");
-  expect(node.namesakes.isSuspected).toBe(false);
+  expect(node.duplicateIds.isSuspected).toBe(false);
+  node.onAdmission(n2, "later");
+  expect(node.duplicateIds.isSuspected).toBe(true);
+  node.onAdmission(n2, "welcome");
+  expect(node.duplicateIds.isSuspected).toBe(false);
 });
 
 it("rejects a registration that would replace a possibly live process", () => {
@@ -203,16 +203,16 @@ it("rejects a registration that would replace a possibly live process", () => {
 
 it("skips the lease wait if the new process responds at the old one's address", () => {
   const node = nodeOne();
-  node.reaches("first", "n2:7401");
+  node.connectTo("first", "n2:7401");
   expect(node.register({})).toMatchObject({ code: "CONFLICT" });
-  node.reaches("second", "n2:7401");
+  node.connectTo("second", "n2:7401");
   expect(node.register({})).toBeUndefined();
   expect(node.register({ storeId: "another" as StoreId })).toMatchObject({ code: "CONFLICT" });
 });
 
 it("waits if a copied file names the new address but the old process was elsewhere", () => {
   const node = nodeOne();
-  node.reaches("first", "by-its-voters:1");
-  node.reaches("second", "n2:7401");
+  node.connectTo("first", "by-its-voters:1");
+  node.connectTo("second", "n2:7401");
   expect(node.register({})).toMatchObject({ code: "CONFLICT" });
 });

@@ -5,7 +5,7 @@ import { DecodeError } from "../../src/base/binary.js";
 import { fromUtf8, utf8 } from "../../src/base/bytes.js";
 import { type Instant, instant } from "../../src/base/time.js";
 import { type CallOutcome, PeerCalls } from "../../src/driver/peer-calls.js";
-import { spokenVersions } from "../../src/model/cluster-version.js";
+import { supportedVersions } from "../../src/model/cluster-version.js";
 import { type NodeId, nodeId } from "../../src/model/ids.js";
 import { limits } from "../../src/model/limits.js";
 import type { PeerMessage } from "../../src/ports/peer-transport.js";
@@ -31,13 +31,13 @@ function processOf(uniqueId: string, connected = true) {
       onLoss: (listener) => {
         link.lose = listener;
       },
-      factsOf: () => ({ versions: spokenVersions, holdsVersion: false }),
+      factsOf: () => ({ versions: supportedVersions, holdsVersion: false }),
     },
     clock: { now: () => now, wall: () => now },
     identity: { unique: () => uniqueId },
   });
   const outcomes: CallOutcome<string>[] = [];
-  const ask = (text: string, decode: (bytes: Uint8Array) => string = fromUtf8): void => {
+  const call = (text: string, decode: (bytes: Uint8Array) => string = fromUtf8): void => {
     const request = {
       to: n2,
       method: "data",
@@ -48,11 +48,11 @@ function processOf(uniqueId: string, connected = true) {
       outcomes.push(outcome),
     );
   };
-  const pass = (to: number): void => {
+  const advanceTo = (to: number): void => {
     now = instant(to);
     calls.tick(now);
   };
-  return { calls, sent, outcomes, ask, pass, link, resent };
+  return { calls, sent, outcomes, call, advanceTo, link, resent };
 }
 
 const idOf = (first: string): string => first.padEnd(32, "0");
@@ -72,12 +72,12 @@ function payloadOf(sent: Sent | undefined): Uint8Array {
 it("responds to a call once", () => {
   const requester = processOf(idOf("a"));
   const server = echo(idOf("b"));
-  requester.ask("hello");
+  requester.call("hello");
   server.calls.receiveCall(n1, payloadOf(requester.sent[0]));
   const response = payloadOf(server.sent[0]);
   requester.calls.receiveResponse(n2, response);
   requester.calls.receiveResponse(n2, response);
-  requester.pass(200);
+  requester.advanceTo(200);
   expect(requester.outcomes).toEqual([{ kind: "answered", answer: "hello" }]);
 });
 
@@ -85,19 +85,19 @@ it("ignores a response to a previous incarnation's call (I15)", () => {
   const before = processOf(idOf("a1"));
   const restarted = processOf(idOf("c7"));
   const server = echo(idOf("b"));
-  before.ask("set A");
-  restarted.ask("set B");
+  before.call("set A");
+  restarted.call("set B");
   server.calls.receiveCall(n1, payloadOf(before.sent[0]));
   restarted.calls.receiveResponse(n2, payloadOf(server.sent[0]));
   expect(restarted.outcomes).toEqual([]);
-  restarted.pass(200);
+  restarted.advanceTo(200);
   expect(restarted.outcomes).toEqual([{ kind: "timed-out" }]);
 });
 
 it("accepts a response only from the called peer", () => {
   const requester = processOf(idOf("a"));
   const server = echo(idOf("b"));
-  requester.ask("hello");
+  requester.call("hello");
   server.calls.receiveCall(n1, payloadOf(requester.sent[0]));
   requester.calls.receiveResponse(nodeId("n3"), payloadOf(server.sent[0]));
   expect(requester.outcomes).toEqual([]);
@@ -105,14 +105,14 @@ it("accepts a response only from the called peer", () => {
 
 it("fails immediately if a call was not sent", () => {
   const requester = processOf(idOf("a"), false);
-  requester.ask("hello");
+  requester.call("hello");
   expect(requester.outcomes).toEqual([{ kind: "unsent" }]);
 });
 
 it("fails and reports a call whose response does not decode", () => {
   const requester = processOf(idOf("a"));
   const server = echo(idOf("b"));
-  requester.ask("hello", () => {
+  requester.call("hello", () => {
     throw new DecodeError("no such answer");
   });
   server.calls.receiveCall(n1, payloadOf(requester.sent[0]));
@@ -131,7 +131,7 @@ it("passes a late response to its handler once", () => {
     late: (text: string) => late.push(text),
   };
   requester.calls.call(listening, ({ kind }) => outcomes.push(kind));
-  requester.pass(200);
+  requester.advanceTo(200);
   server.calls.receiveCall(n1, payloadOf(requester.sent[0]));
   const response = payloadOf(server.sent[0]);
   requester.calls.receiveResponse(nodeId("n3"), response);
@@ -143,7 +143,7 @@ it("passes a late response to its handler once", () => {
 
 it("reports a lost connection once, and still delivers the response", () => {
   const [requester, server] = [processOf(idOf("a")), echo(idOf("b"))];
-  requester.ask("hello");
+  requester.call("hello");
   requester.link.lose(nodeId("n3"));
   expect(requester.resent).toEqual([]);
   requester.link.lose(n2);
@@ -156,14 +156,14 @@ it("reports a lost connection once, and still delivers the response", () => {
 
 it("reports a response that the server's queue rejected, and no earlier or later one", () => {
   const [requester, server] = [processOf(idOf("a")), echo(idOf("b"))];
-  for (const text of ["queued", "dropped", "in flight"]) requester.ask(text);
+  for (const text of ["queued", "dropped", "in flight"]) requester.call(text);
   server.calls.receiveCall(n1, payloadOf(requester.sent[0]));
   server.link.accepts = false;
   server.calls.receiveCall(n1, payloadOf(requester.sent[1]));
-  server.pass(10);
+  server.advanceTo(10);
   server.link.accepts = true;
-  server.pass(20);
-  server.pass(30);
+  server.advanceTo(20);
+  server.advanceTo(30);
   expect(server.sent).toHaveLength(2);
   requester.calls.receiveResponse(n2, payloadOf(server.sent[0]));
   requester.calls.receiveCall(n2, payloadOf(server.sent[1]));
@@ -172,7 +172,7 @@ it("reports a response that the server's queue rejected, and no earlier or later
 
 it("reports a large call whose parts cannot be sent", () => {
   const requester = processOf(idOf("a"), false);
-  requester.ask("x".repeat(limits.messageBytesMax));
+  requester.call("x".repeat(limits.messageBytesMax));
   expect(requester.resent).toHaveLength(1);
 });
 

@@ -7,7 +7,7 @@ import { parseArgs } from "node:util";
 import { Redis } from "ioredis";
 import { BenchCluster } from "../support/cluster.js";
 import { residentBytes } from "../support/machine.js";
-import { Strangers } from "./doors/strangers.js";
+import { FuzzClients } from "./doors/fuzz-clients.js";
 
 const { values } = parseArgs({
   options: {
@@ -54,7 +54,7 @@ async function main(): Promise<void> {
   let before = 0;
   for (let round = 1; performance.now() < endsAt || round <= warmRounds; round++) {
     const seed = Number(values.seed) + round - 1;
-    await new Strangers(seed, target).visit(perRound);
+    await new FuzzClients(seed, target).run(perRound);
     if ((await items.get("k")) === undefined) throw new Error(`seed ${seed}: the item is gone`);
     if ((await redis.get("k")) !== "v") throw new Error(`seed ${seed}: Redis has no item`);
     if (cluster.program("n1").pid !== pid) throw new Error(`seed ${seed}: the node has ended`);

@@ -7,7 +7,7 @@ import { Episode, shrink } from "./engine/episode.js";
 
 /** Steps per seed, few enough to replay a failure in seconds. */
 const episodeSteps = 200_000;
-const sayEveryMs = 10_000;
+const reportEveryMs = 10_000;
 
 const { values } = parseArgs({
   options: {
@@ -26,7 +26,7 @@ function numberOf(name: keyof typeof values): number {
 
 function fuzz(steps: number, firstSeed: number, every: number): boolean {
   const begin = performance.now();
-  let output = begin;
+  let reportedAt = begin;
   for (let done = 0, seed = firstSeed; done < steps; seed++) {
     const length = Math.min(episodeSteps, steps - done);
     const failure = new Episode(seed).run(length, every);
@@ -45,8 +45,8 @@ function fuzz(steps: number, firstSeed: number, every: number): boolean {
     }
     done += length;
     const now = performance.now();
-    if (now - output < sayEveryMs && done < steps) continue;
-    output = now;
+    if (now - reportedAt < reportEveryMs && done < steps) continue;
+    reportedAt = now;
     const rate = Math.round((1000 * done) / (now - begin));
     process.stdout.write(`${done} steps clean, ${rate} a second, seeds ${firstSeed} to ${seed}\n`);
   }

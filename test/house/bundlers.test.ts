@@ -80,8 +80,8 @@ it.each(["esbuild", "webpack", "rollup"])("works in bundles of %s", async (tool)
     const bundle = `${name}.${tool}.${type}`;
     output[bundle] = await run([process.execPath, bundle, ...cluster.endpoints]);
   }
-  const right = apps.map(([name, type]) => [`${name}.${tool}.${type}`, "[7,true]"]);
-  expect(output).toEqual(Object.fromEntries(right));
+  const expected = apps.map(([name, type]) => [`${name}.${tool}.${type}`, "[7,true]"]);
+  expect(output).toEqual(Object.fromEntries(expected));
 });
 
 it("works in routes bundled by Next.js", async () => {

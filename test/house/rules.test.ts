@@ -56,7 +56,7 @@ describe("the purity project", () => {
   it("covers every folder that the rules call pure", () => {
     const text = readFileSync(join(home, "tsconfig.core.json"), "utf8");
     const { config } = ts.parseConfigFileTextToJson("tsconfig.core.json", text);
-    const { cores, drivers } = rules.floors;
+    const { cores, drivers } = rules.layers;
     const pure = ["base", ...cores, ...drivers].map((folder) => `src/${folder}`);
     expect([...config.include].sort()).toEqual(pure.sort());
   });
@@ -240,7 +240,7 @@ describe("the tidy rules", () => {
     ];
 
   it.each(cases)("%s reports violations in %s and accepts valid code", (name, path, bad, good) => {
-    const rule = rules[name] as (file: rules.HouseFile) => rules.Finding[];
+    const rule = rules[name] as (file: rules.RepoFile) => rules.Finding[];
     expect(rule({ path, text: bad })).toHaveLength(1);
     expect(rule({ path, text: good })).toEqual([]);
   });

@@ -12,15 +12,15 @@ export interface Finding {
 }
 
 /** A file to check. `path` is relative to the repository root, with forward slashes. */
-export interface HouseFile {
+export interface RepoFile {
   readonly path: string;
   readonly text: string;
 }
 
-type Rule = (file: HouseFile) => Finding[];
+type Rule = (file: RepoFile) => Finding[];
 
 /** The folders of src/ by layer. A new folder must be added here deliberately. */
-export const floors = {
+export const layers = {
   ground: ["base", "wire", "gen", "stream", "tls"],
   cores: ["model", "compat", "raft", "control", "replication", "cache", "changes", "resp", "ports"],
   drivers: ["driver", "service"],
@@ -45,10 +45,10 @@ export const floors = {
 } as const;
 
 /** Layers 1–3, which may not use promises. */
-const promiseFree = ["base", "wire", ...floors.cores, ...floors.engines];
+const promiseFree = ["base", "wire", ...layers.cores, ...layers.engines];
 
 /** Layers 1–5 without the platform: the same input gives the same output, on every machine. */
-const deterministic = [...promiseFree, ...floors.drivers];
+const deterministic = [...promiseFree, ...layers.drivers];
 
 const fileLinesMax = 700;
 const functionLinesMax = 70;
@@ -57,14 +57,14 @@ const lineLengthMax = 100;
 /** `// tidy: flat table, one row per command` above a function or anywhere in a table's file. */
 const exemption = /tidy: (?:flat table|hot loop), \S/;
 
-function isBelow(file: HouseFile, folders: readonly string[]): boolean {
+function isBelow(file: RepoFile, folders: readonly string[]): boolean {
   return folders.some((folder) => file.path.startsWith(`src/${folder}/`));
 }
 
 /** Several rules read each file, and parsing costs more than any of them. */
-const parsed = new WeakMap<HouseFile, ts.SourceFile>();
+const parsed = new WeakMap<RepoFile, ts.SourceFile>();
 
-function parse(file: HouseFile): ts.SourceFile {
+function parse(file: RepoFile): ts.SourceFile {
   const source =
     parsed.get(file) ?? ts.createSourceFile(file.path, file.text, ts.ScriptTarget.ES2023, true);
   parsed.set(file, source);
@@ -75,21 +75,21 @@ function lineOf(source: ts.SourceFile, offset: number): number {
   return source.getLineAndCharacterOfPosition(offset).line + 1;
 }
 
-function visit(node: ts.Node, see: (node: ts.Node) => void): void {
-  see(node);
-  ts.forEachChild(node, (child) => visit(child, see));
+function visit(node: ts.Node, visitor: (node: ts.Node) => void): void {
+  visitor(node);
+  ts.forEachChild(node, (child) => visit(child, visitor));
 }
 
-/** Findings for every node that `judge` reports. */
+/** Findings for every node that `check` reports. */
 function findNodes(
-  file: HouseFile,
+  file: RepoFile,
   rule: string,
-  judge: (node: ts.Node, source: ts.SourceFile) => string | undefined,
+  check: (node: ts.Node, source: ts.SourceFile) => string | undefined,
 ): Finding[] {
   const source = parse(file);
   const findings: Finding[] = [];
   visit(source, (node) => {
-    const message = judge(node, source);
+    const message = check(node, source);
     if (message === undefined) return;
     findings.push({ rule, at: `${file.path}:${lineOf(source, node.getStart())}`, message });
   });
@@ -127,7 +127,7 @@ export const fileName: Rule = (file) => {
 
 /** src/ may contain only the layers' folders, and no loose files. */
 export const knownFolder: Rule = (file) => {
-  const folders = Object.values(floors).flat();
+  const folders = Object.values(layers).flat();
   const loose = file.path === "src/core-globals.d.ts";
   if (!file.path.startsWith("src/") || loose || isBelow(file, folders)) return [];
   return [{ rule: "known-folder", at: file.path, message: "not a folder of the architecture" }];
@@ -181,7 +181,7 @@ export const noPromise: Rule = (file) => {
   });
 };
 
-const indeterminate = new Set(["Date", "Intl", "WeakRef", "FinalizationRegistry", "globalThis"]);
+const nondeterministic = new Set(["Date", "Intl", "WeakRef", "FinalizationRegistry", "globalThis"]);
 
 /** Nothing here may depend on the clock, randomness, garbage collection or the locale. */
 export const deterministicOnly: Rule = (file) => {
@@ -194,7 +194,7 @@ export const deterministicOnly: Rule = (file) => {
         return `${node.name.text} depends on the machine's language`;
       }
     }
-    if (ts.isIdentifier(node) && indeterminate.has(node.text) && isValueUse(node)) {
+    if (ts.isIdentifier(node) && nondeterministic.has(node.text) && isValueUse(node)) {
       return `${node.text} is banned`;
     }
     return undefined;
@@ -228,7 +228,7 @@ export const dialledByName: Rule = (file) =>
     return target.startsWith("targetOf(") ? undefined : "a gRPC client without targetOf";
   });
 
-const ofTests = /^(?:it|test|describe|(?:before|after)(?:All|Each))\b/;
+const testFunctions = /^(?:it|test|describe|(?:before|after)(?:All|Each))\b/;
 
 /**
  * Results must not depend on machine load: tests use only the timeouts of vitest.config.ts and
@@ -245,7 +245,9 @@ export const noOwnTimeLimit: Rule = (file) =>
         (ts.isObjectLiteralExpression(argument) &&
           argument.properties.some((one) => one.name?.getText(source) === "timeout")),
     );
-    return ofTests.test(called) && hasLimit ? "a test has no time limit of its own" : undefined;
+    return testFunctions.test(called) && hasLimit
+      ? "a test has no time limit of its own"
+      : undefined;
   });
 
 /** Ports are types, so that no core can depend on an implementation by accident. */

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, beforeEach, expect, it } from "vitest";
 import { Random } from "../../src/base/random.js";
-import { spokenVersions } from "../../src/model/cluster-version.js";
+import { supportedVersions } from "../../src/model/cluster-version.js";
 import { homeSlotOf } from "../../src/model/one-slot.js";
 import { connect } from "../../src/sdk/index.js";
 import { ShardExports } from "../../src/service/admin/shard-exports.js";
@@ -144,7 +144,7 @@ it("exports only the requested namespaces", async () => {
   const driver = node.running.node;
   const slot = homeSlotOf(driver.state.namespaces.get("private")?.id ?? expect.unreachable());
   const bytesOf = (name: string): string => {
-    const request = { slot, session: "", part: 0, clusterVersion: spokenVersions.newest };
+    const request = { slot, session: "", part: 0, clusterVersion: supportedVersions.newest };
     const { frames } = new ShardExports(driver).next({ ...request, namespaces: [name] });
     return Buffer.concat(frames.map(({ body }) => body)).toString("latin1");
   };

@@ -21,7 +21,7 @@ describe.skipIf(!hasRedis7())("a live import (needs redis-server 7 or newer)", (
   const cluster = () => clusterOf(cache);
   const follow = (url: string) => Importer.start({ url }, { ...cluster(), isExplicit: true });
   /** On a busy machine a phase change may be refused, since requests cannot wait for it. */
-  const turn = (...args: string[]) =>
+  const runPhase = (...args: string[]) =>
     eventually(async () => expect(await run(...args)).toMatchObject({ code: 0 }));
   const status = async () => (await importsOf(cache, "default"))[0]?.status;
   const untilCopied = () =>
@@ -70,7 +70,7 @@ describe.skipIf(!hasRedis7())("a live import (needs redis-server 7 or newer)", (
     await eventually(async () => expect((await status())?.compared).toBeGreaterThan(10));
     expect(await status()).toMatchObject({ different: 0, skipped: 0 });
     const before = await contentsOf(theirs);
-    await turn("switch", "--force");
+    await runPhase("switch", "--force");
     await old[Symbol.asyncDispose]();
     expect(await contentsOf(ours)).toEqual(before);
     expect(await listener.client({ db: 5 }).get("k")).toBe("five");
@@ -81,24 +81,24 @@ describe.skipIf(!hasRedis7())("a live import (needs redis-server 7 or newer)", (
     await using old = await RedisProcess.start();
     await using _importer = await follow(old.url);
     await untilCopied();
-    const state = { isOver: false, counted: 0, doubtful: 0 };
+    const state = { isOver: false, counted: 0, unknown: 0 };
     const load = [0, 1, 2].map(async () => {
       const client = listener.client();
       while (!state.isOver) {
-        const count = await client.incr("count").catch(() => void state.doubtful++);
+        const count = await client.incr("count").catch(() => void state.unknown++);
         if (count === undefined) continue;
         state.counted++;
         expect(Number(await ours.get("count").catch(() => count))).toBeGreaterThanOrEqual(count);
       }
     });
     const waiting = listener.client().blpop("jobs", 0);
-    for (const args of [["switch"], ["back"], ["switch"], ["back"]]) await turn(...args);
+    for (const args of [["switch"], ["back"], ["switch"], ["back"]]) await runPhase(...args);
     state.isOver = true;
     await Promise.all(load);
     const theirs = old.client();
     const count = Number(await theirs.get("count"));
     expect(count).toBeGreaterThanOrEqual(Math.max(1, state.counted));
-    expect(count).toBeLessThanOrEqual(state.counted + state.doubtful);
+    expect(count).toBeLessThanOrEqual(state.counted + state.unknown);
     await theirs.rpush("jobs", "only once");
     expect([await waiting, await theirs.llen("jobs")]).toEqual([["jobs", "only once"], 0]);
   });
@@ -108,7 +108,7 @@ describe.skipIf(!hasRedis7())("a live import (needs redis-server 7 or newer)", (
     const theirs = old.client({ protocol: 2 });
     await theirs.multi().set("deleted", 1).setrange("huge", 9_000_000, "x").exec();
     const first = await follow(old.url);
-    await turn("switch", "--force");
+    await runPhase("switch", "--force");
     await first.close();
     await ours.del("deleted");
     await writeSamples(ours);
@@ -120,7 +120,7 @@ describe.skipIf(!hasRedis7())("a live import (needs redis-server 7 or newer)", (
     await using _second = await follow(old.url);
     await ours.pexpire("list:small", 3_600_000);
     const expected = await contentsOf(ours);
-    await turn("back");
+    await runPhase("back");
     expect(await theirs.del("huge")).toBe(1);
     expect(await contentsOf(theirs)).toEqual(expected);
   });
@@ -157,7 +157,7 @@ describe.skipIf(!hasRedis7())("a live import (needs redis-server 7 or newer)", (
     const keys: string[] = [];
     for await (const key of items.keys({ prefix: "wa" })) keys.push(String(key));
     expect(keys).toEqual(["warm"]);
-    await turn("switch", "--force");
+    await runPhase("switch", "--force");
     expect(await items.get("warm")).toBe("changed");
   });
 
@@ -198,7 +198,7 @@ describe.skipIf(!hasRedis7())("a live import (needs redis-server 7 or newer)", (
   it("refills a restarted source, applies flushes to it, and does not roll back to a full one", async () => {
     await using old = await RedisProcess.start();
     await using _importer = await follow(old.url);
-    await turn("switch");
+    await runPhase("switch");
     const theirs = old.client();
     for (const flush of [() => ours.flushdb(), () => cache.admin.flushNamespace("default")]) {
       await ours.set("flushed", 1);
@@ -215,7 +215,7 @@ describe.skipIf(!hasRedis7())("a live import (needs redis-server 7 or newer)", (
     await theirs.config("SET", "maxmemory", 1);
     await eventually(async () => expect((await run("back")).err).toMatch(/"kept": OOM/));
     await theirs.config("SET", "maxmemory", 0);
-    await turn("back");
+    await runPhase("back");
     expect(await theirs.get("kept")).toBe("1");
   });
 
@@ -226,10 +226,10 @@ describe.skipIf(!hasRedis7())("a live import (needs redis-server 7 or newer)", (
     expect(await eventually(() => listener.client({ db: 1 }).setnx("lock", "moved"))).toBe(1);
     expect(await old.client({ db: 1 }).setnx("lock", "direct")).toBe(0);
     await old.client({ db: 2 }).set("k", 2);
-    await turn("switch", "--force");
+    await runPhase("switch", "--force");
     expect(await listener.client({ db: 2 }).get("k")).toBe("2");
     await listener.client({ db: 3 }).set("k", 3);
-    await turn("back");
+    await runPhase("back");
     expect(await old.client({ db: 3 }).get("k")).toBe("3");
   });
 
@@ -245,7 +245,7 @@ describe.skipIf(!hasRedis7())("a live import (needs redis-server 7 or newer)", (
     await ours.hincrby("session", "visits", 1);
     await ours.expire("session", 3600);
     await eventually(() => expect(events).toContain("expire"));
-    await turn("switch", "--force");
+    await runPhase("switch", "--force");
     await ours.del("session");
     await eventually(() => expect(events).toEqual(["hincrby", "expire", "del"]));
     await ours.config("SET", "notify-keyspace-events", "");
@@ -297,7 +297,7 @@ describe.skipIf(!hasRedis7())("a live import (needs redis-server 7 or newer)", (
       await refusal(cause);
     }
     await cachectl(["delete", "-n", "imports", "script:default", "--endpoints", listener.endpoint]);
-    await turn("switch");
+    await runPhase("switch");
     await cache.admin.createNamespace("small", { max_bytes: "64kb" });
     const filler = old.client({ db: 1 });
     await filler.eval("for i = 1, 500 do redis.call('SET', i, string.rep('x', 500)) end", 0);
@@ -327,7 +327,7 @@ describe.skipIf(!hasRedis7())("a live import (needs redis-server 7 or newer)", (
       .set("changed", 2)
       .exec();
     expect(await ours.get("changed")).toBe("2");
-    await turn("switch", "--force");
+    await runPhase("switch", "--force");
     expect([await ours.keys("*"), await ours.get("changed")]).toEqual([["changed"], "2"]);
   });
 
@@ -346,9 +346,9 @@ describe.skipIf(!hasRedis7())("a live import (needs redis-server 7 or newer)", (
     await eventually(() => ours.set("passed on", 1));
     await untilCopied();
     await old.client().set("unheard", 1);
-    await turn("switch");
+    await runPhase("switch");
     expect(await ours.mget("unheard", "passed on")).toEqual(["1", "1"]);
-    await turn("finish");
+    await runPhase("finish");
     await using restarted = await Importer.start({ url: old.url }, cluster());
     await restarted.ended;
     expect((await cache.admin.namespace("default")).config.import).toBe("finished");
@@ -398,10 +398,10 @@ describe.skipIf(!hasRedis7())("a live import (needs redis-server 7 or newer)", (
     expect([await ours.append("b", "!"), (await ours.keys("*")).length]).toEqual([2, 301]);
     for (const node of [b, a]) await node.call("CLUSTER", "SETSLOT", slot, "NODE", to);
     expect(await ours.append("b", "?")).toBe(3);
-    await turn("switch", "--force");
+    await runPhase("switch", "--force");
     expect(await ours.mget(...keys, "b")).toEqual([...keys, "b!?"]);
     await ours.set("b", "back");
-    await turn("back");
+    await runPhase("back");
     expect(await b.get("b")).toBe("back");
   });
 });

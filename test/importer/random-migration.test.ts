@@ -73,7 +73,7 @@ it.skipIf(!hasRedis7()).each(seeds)(
           await pause?.();
         }
       });
-    const turn = async (verb: string) => {
+    const runPhase = async (verb: string) => {
       const args = ["import", verb, "--endpoints", node.endpoint];
       const cutover = eventually(async () =>
         expect(await cachectl(args)).toMatchObject({ code: 0 }),
@@ -116,7 +116,7 @@ it.skipIf(!hasRedis7()).each(seeds)(
       () => restartOld("SAVE"),
     );
     await load(old, 60);
-    await turn("switch");
+    await runPhase("switch");
     expect(await contents(node)).toEqual(await contents(reference));
     if (random.chance(0.5)) await withClients(node, (clients) => run(clients, 1, [["FLUSHDB"]]));
     // The source restarts from its snapshot from before the cutover.
@@ -124,7 +124,7 @@ it.skipIf(!hasRedis7()).each(seeds)(
       () => restartImporter(node),
       () => restartOld("NOSAVE"),
     );
-    await turn("back");
+    await runPhase("back");
     expect(await contents(old)).toEqual(await contents(reference));
   },
 );

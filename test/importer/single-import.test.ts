@@ -245,17 +245,17 @@ describe.skipIf(!hasRedis7())("a one-time import (needs redis-server 7 or newer)
       .rpush("l", 1)
       .zadd("o", 1, 1)
       .exec();
-    const whole = readFileSync(await saved(old));
+    const intact = readFileSync(await saved(old));
     const file = join(old.folder, "damaged.rdb");
-    const changed = Buffer.from(whole.toString("latin1").replace("first", "worst"), "latin1");
+    const changed = Buffer.from(intact.toString("latin1").replace("first", "worst"), "latin1");
     for (const [bytes, cause] of [
-      [whole.subarray(0, -20), "unexpected end of file"],
+      [intact.subarray(0, -20), "unexpected end of file"],
       [changed, "checksum mismatch"],
-      [gzipSync(whole).subarray(0, -9), "failed: unexpected end of file"],
+      [gzipSync(intact).subarray(0, -9), "failed: unexpected end of file"],
       [gzipSync(changed), "checksum mismatch"],
       [Buffer.from(""), "the file is empty"],
       [Buffer.from("*2\r\n$6\r\nSELECT\r\n"), "this is an append-only file"],
-      [Buffer.concat([whole, Buffer.from("*2\r\n")]), "followed by append-only file"],
+      [Buffer.concat([intact, Buffer.from("*2\r\n")]), "followed by append-only file"],
       [Buffer.from("REDIS0099\x63\x01k\0"), 'key "k" has unknown type 99 in Redis RDB version 99'],
     ] as const) {
       writeFileSync(file, bytes);
@@ -263,8 +263,8 @@ describe.skipIf(!hasRedis7())("a one-time import (needs redis-server 7 or newer)
     }
     expect((await run(join(old.folder, "absent.rdb"))).err).toContain("no such file");
     expect(await listener.client().dbsize()).toBe(0);
-    for (let at = 0; at < whole.length; at++) {
-      writeFileSync(file, whole.with(at, (whole[at] ?? 0) ^ 0xc5));
+    for (let at = 0; at < intact.length; at++) {
+      writeFileSync(file, intact.with(at, (intact[at] ?? 0) ^ 0xc5));
       await expect(RdbFile.open(file), `byte ${at}`).rejects.toThrow(/^cannot read /);
     }
   });

@@ -11,7 +11,7 @@ import {
 } from "../../src/gen/services.js";
 import { cachectl } from "../cli/run-cachectl.js";
 import { RealCluster } from "../support/real-cluster.js";
-import { type Refusal, rawMethod, Wire } from "./wire-call.js";
+import { RawClient, type Refusal, rawMethod } from "./wire-call.js";
 
 const { get, set, increment, touch, batch } = cacheServiceDefinition;
 const { REFUSED } = cache.v1.Error.Outcome;
@@ -19,11 +19,11 @@ const ids = ["n1", "n2", "n3"];
 
 let cluster: RealCluster;
 let pids: number[];
-let wires: readonly Wire[];
+let wires: readonly RawClient[];
 beforeAll(async () => {
   cluster = await RealCluster.start({ flags: ["--memory", "512mb"] });
   pids = ids.map((id) => cluster.pidOf(id));
-  wires = ids.map((id) => new Wire(cluster.addressOf(id)));
+  wires = ids.map((id) => new RawClient(cluster.addressOf(id)));
 });
 afterAll(async () => {
   for (const wire of wires) wire[Symbol.dispose]();
@@ -32,7 +32,7 @@ afterAll(async () => {
 
 /** Checks that no node has restarted, and that all serve reads and writes. */
 async function expectHealthy(): Promise<void> {
-  const { nodes } = await cluster.untilWhole();
+  const { nodes } = await cluster.untilHealthy();
   expect(nodes.map(({ pid }) => pid)).toEqual(pids);
   for (const [at, wire] of wires.entries()) {
     const item = { namespace: "default", key: Buffer.from(`unharmed-${at}`) };
@@ -57,7 +57,7 @@ const long = Buffer.alloc(64 * 1024 + 1, 0x6b);
 const large = Buffer.alloc(8 * 1024 * 1024 + 1);
 
 describe("a bad data request at any node", () => {
-  type Send = (wire: Wire) => Promise<Refusal>;
+  type Send = (wire: RawClient) => Promise<Refusal>;
   const cases: [name: string, send: Send, code: string, grpc: status][] = [
     ["empty key", (to) => to.refused(get, { ...item, key: Buffer.alloc(0) }), "KEY_TOO_LARGE", 3],
     ["oversized key", (to) => to.refused(set, { ...item, key: long }), "KEY_TOO_LARGE", 3],

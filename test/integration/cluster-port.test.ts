@@ -157,11 +157,11 @@ it("the cluster port reports what it serves, and fails scans after a slot move",
     await eventually(async () => expect((await topology(first)).slots).not.toEqual(before));
     expect(await idle.call("SCAN", 0)).toMatch(/^-CLUSTERDOWN .* slots have changed/);
     await eventually(() => expect(idle.isClosed).toBe(true));
-    await cluster.untilWhole();
+    await cluster.untilHealthy();
   };
   const restart = () => {
     cluster.restart("n3");
-    return cluster.untilWhole();
+    return cluster.untilHealthy();
   };
   await scenario({ ports, move, kill: () => cluster.signal("n3", "SIGKILL"), restart });
 });

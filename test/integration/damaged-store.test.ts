@@ -7,12 +7,12 @@ import { adminServiceDefinition } from "../../src/gen/services.js";
 import { text } from "../../src/sdk/index.js";
 import { type CapturedProcess, endOf } from "../built-programs.js";
 import { eventually } from "../eventually.js";
-import { clusterOfFile } from "../support/real-cluster.js";
-import { Wire } from "./wire-call.js";
+import { sharedCluster } from "../support/real-cluster.js";
+import { RawClient } from "./wire-call.js";
 
 const victim = "n2";
 
-const cluster = clusterOfFile();
+const cluster = sharedCluster();
 
 const storeOf = (node: string): string => join(cluster().data, node, "raft");
 
@@ -62,25 +62,25 @@ function expectOneLine(refused: CapturedProcess): void {
 }
 
 describe("a damaged log", () => {
-  let whole: Buffer;
+  let intact: Buffer;
   beforeAll(async () => {
     await writePolicies();
     cluster().signal(victim, "SIGTERM");
     await eventually(() => expect(cluster().starter.output()).toContain(`${victim} has ended`));
-    whole = readFileSync(logFile());
-    expect(whole.length).toBeGreaterThan(1000);
+    intact = readFileSync(logFile());
+    expect(intact.length).toBeGreaterThan(1000);
   });
 
   it("that is truncated stops the node from starting, but not the cluster", async () => {
     for (const share of [0, 0.5, 0.95]) {
-      await expectRefusesToStart(whole.subarray(0, Math.floor(whole.length * share)));
+      await expectRefusesToStart(intact.subarray(0, Math.floor(intact.length * share)));
     }
     await expectOthersServe();
   });
 
   it("with a flipped bit stops the node from starting, but not the cluster", async () => {
     for (const share of [0.02, 0.5, 0.98]) {
-      const bytes = Buffer.from(whole);
+      const bytes = Buffer.from(intact);
       const at = Math.floor(bytes.length * share);
       bytes[at] = (bytes[at] ?? 0) ^ 0x10;
       await expectRefusesToStart(bytes);
@@ -90,7 +90,7 @@ describe("a damaged log", () => {
 
   it("works again once it is restored", async () => {
     cluster().restart(victim);
-    await cluster().untilWhole();
+    await cluster().untilHealthy();
     await expectOthersServe();
   });
 
@@ -108,9 +108,9 @@ describe("a damaged log", () => {
     const again = cluster().restart(victim);
     await eventually(() => expect(again.output()).toContain("listening"));
     await expectOthersServe();
-    const { leader, nodes } = await cluster().untilWhole();
+    const { leader, nodes } = await cluster().untilHealthy();
     expect(nodes.find(({ id }) => id === victim)?.raftRole).toBe("learner");
-    using wire = new Wire(cluster().addressOf(leader ?? ""));
+    using wire = new RawClient(cluster().addressOf(leader ?? ""));
     const { peers, voters } = await wire.call(adminServiceDefinition.raftStatus, {});
     expect(voters).toEqual(["n1", "n2", "n3"]);
     const stores = peers.map(({ node, storeMatches }) => [node, storeMatches]);
@@ -124,10 +124,10 @@ describe("a damaged log", () => {
   });
 
   it("does not count the new store towards a quorum", async () => {
-    const { leader } = await cluster().untilWhole();
+    const { leader } = await cluster().untilHealthy();
     const other = ["n1", "n3"].find((id) => id !== leader) ?? "";
     cluster().signal(other, "SIGKILL");
-    const rest = [leader ?? "", victim].map((id) => new Wire(cluster().addressOf(id)));
+    const rest = [leader ?? "", victim].map((id) => new RawClient(cluster().addressOf(id)));
     await eventually(async () => {
       for (const wire of rest) {
         const status = await wire.call(adminServiceDefinition.getStatus, {});
@@ -137,16 +137,16 @@ describe("a damaged log", () => {
     });
     for (const wire of rest) wire[Symbol.dispose]();
     cluster().restart(other);
-    await cluster().untilWhole();
+    await cluster().untilHealthy();
     await expectOthersServe();
   });
 
   it("lets the new store vote once the leader has logged the change", async () => {
     await cluster().client.admin.setCluster({ auto_voters: "on" });
     await eventually(async () => {
-      const { leader, nodes } = await cluster().untilWhole();
+      const { leader, nodes } = await cluster().untilHealthy();
       expect(nodes.find(({ id }) => id === victim)?.raftRole).not.toBe("learner");
-      using wire = new Wire(cluster().addressOf(leader ?? ""));
+      using wire = new RawClient(cluster().addressOf(leader ?? ""));
       const { peers, voters } = await wire.call(adminServiceDefinition.raftStatus, {});
       expect(voters.toSorted()).toEqual(["n1", "n2", "n3"]);
       expect(peers.map(({ storeMatches }) => storeMatches)).toEqual([true, true]);

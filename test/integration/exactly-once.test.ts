@@ -7,24 +7,24 @@ import { slotOf } from "../../src/model/slot.js";
 import type { HistoryView } from "../../src/sdk/index.js";
 import { eventually } from "../eventually.js";
 import { RealCluster } from "../support/real-cluster.js";
-import { Wire } from "./wire-call.js";
+import { RawClient } from "./wire-call.js";
 
 const { increment, get } = cacheServiceDefinition;
 const ids = ["n1", "n2", "n3"] as const;
 const callMs = 15_000;
 
 let cluster: RealCluster;
-let wires: Record<string, Wire>;
+let wires: Record<string, RawClient>;
 beforeAll(async () => {
   cluster = await RealCluster.start();
-  wires = Object.fromEntries(ids.map((id) => [id, new Wire(cluster.addressOf(id))]));
+  wires = Object.fromEntries(ids.map((id) => [id, new RawClient(cluster.addressOf(id))]));
 });
 afterAll(async () => {
   for (const id of ids) wires[id]?.[Symbol.dispose]();
   await cluster[Symbol.asyncDispose]();
 });
 
-function wireOf(id: string): Wire {
+function wireOf(id: string): RawClient {
   const wire = wires[id];
   if (wire === undefined) throw new Error(`no ${id}`);
   return wire;
@@ -39,7 +39,10 @@ async function leaderNow(): Promise<string> {
 }
 
 /** Sends a request to all given nodes concurrently. */
-function sendToAll<T>(nodes: readonly string[], send: (wire: Wire) => Promise<T>): Promise<T[]> {
+function sendToAll<T>(
+  nodes: readonly string[],
+  send: (wire: RawClient) => Promise<T>,
+): Promise<T[]> {
   return Promise.all(nodes.map((id) => send(wireOf(id))));
 }
 
@@ -51,15 +54,15 @@ async function rowsOf(kind: string, mark: string): Promise<number> {
 }
 
 /** Stops the leader, resends under a new leader, and restarts the old one. */
-async function afterLeaderChange<T>(send: (wire: Wire) => Promise<T>): Promise<T[]> {
+async function afterLeaderChange<T>(send: (wire: RawClient) => Promise<T>): Promise<T[]> {
   const old = await leaderNow();
-  await cluster.untilWhole();
+  await cluster.untilHealthy();
   cluster.signal(old, "SIGKILL");
   const rest = ids.filter((id) => id !== old);
   const responses = await sendToAll(rest, send);
   expect(await leaderNow()).not.toBe(old);
   cluster.restart(old);
-  await cluster.untilWhole();
+  await cluster.untilHealthy();
   return [...responses, ...(await sendToAll(ids, send))];
 }
 
@@ -70,7 +73,7 @@ describe("a retried admin request", () => {
     const { appliedIndex: basisIndex } = await cluster.client.admin.status();
     const config = { eviction: "lfu", max_bytes: "4mb" };
     const request = { name: "once", config, requestId: "create-once", basisIndex };
-    const send = (wire: Wire) => wire.call(admin.createNamespace, request, callMs);
+    const send = (wire: RawClient) => wire.call(admin.createNamespace, request, callMs);
     const [first, ...others] = (await sendToAll(["n1", "n2"], send)).map(change);
     expect(first?.index).toBeGreaterThan(0);
     expect(others).toEqual([first]);
@@ -88,7 +91,7 @@ describe("a retried admin request", () => {
   it("flushes once and returns the first outcome to the retry", async () => {
     const { appliedIndex: basisIndex } = await cluster.client.admin.status();
     const request = { name: "default", requestId: "flush-once", basisIndex };
-    const send = (wire: Wire) => wire.call(admin.flushNamespace, request, callMs);
+    const send = (wire: RawClient) => wire.call(admin.flushNamespace, request, callMs);
     const { generation } = await cluster.client.admin.namespace("default");
     const responses = (await sendToAll(ids, send)).map(change);
     const later = (await afterLeaderChange(send)).map(change);
@@ -98,12 +101,12 @@ describe("a retried admin request", () => {
   });
 
   it("hands a shard over only once", async () => {
-    await cluster.untilWhole();
+    await cluster.untilHealthy();
     const [before] = await cluster.client.admin.shards([5]);
     const { appliedIndex: basisIndex } = await cluster.client.admin.status();
     const request = { shard: 5, to: "", force: false, reason: "moved once" };
     const identified = { ...request, requestId: "hand-over-once", basisIndex };
-    const send = (wire: Wire) => wire.call(admin.failoverShard, identified, callMs);
+    const send = (wire: RawClient) => wire.call(admin.failoverShard, identified, callMs);
     const responses = (await sendToAll(["n1", "n2"], send)).map(change);
     const repeated = (await sendToAll(ids, send)).map(change);
     expect(new Set([...responses, ...repeated].map(({ index }) => index)).size).toBe(1);
@@ -114,11 +117,11 @@ describe("a retried admin request", () => {
 });
 
 /** A key with this prefix in a shard whose primary is the given node. */
-async function keyLedBy(node: string, beginning: string): Promise<Buffer> {
+async function keyOnPrimary(node: string, prefix: string): Promise<Buffer> {
   const records = (await cluster.client.admin.shards()).map(({ record }) => record);
   const primaryShards = records.filter(({ primary }) => primary?.node === node);
   for (let number = 0; number < 100_000; number++) {
-    const key = Buffer.from(`${beginning}-${number}`);
+    const key = Buffer.from(`${prefix}-${number}`);
     const slot = slotOf(key);
     if (primaryShards.some(({ slots }) => slots.lo <= slot && slot <= slots.hi)) return key;
   }
@@ -129,7 +132,7 @@ async function keyLedBy(node: string, beginning: string): Promise<Buffer> {
  * The Raft leader, if requested and it is also a primary; otherwise the node with most primaries.
  */
 async function pickVictim(leaderWanted: boolean): Promise<string> {
-  const { leader, nodes } = await cluster.untilWhole();
+  const { leader, nodes } = await cluster.untilHealthy();
   const byPrimaries = [...nodes].sort((a, b) => b.primaries - a.primaries);
   const leading = byPrimaries.find(({ id, primaries }) => id === leader && primaries > 0);
   return (leaderWanted ? leading?.id : undefined) ?? byPrimaries[0]?.id ?? "";
@@ -139,11 +142,11 @@ describe("a retried increment", () => {
   it("returns its first outcome, even after kill -9 of the primary that applied it", async () => {
     for (const round of ["first", "second"]) {
       const victim = await pickVictim(round === "second");
-      const key = await keyLedBy(victim, round);
+      const key = await keyOnPrimary(victim, round);
       const writeConcern = cache.v1.WriteConcern.INSYNC;
       const identity = { clientId: `counts-${round}`, requestSeq: 1, ackedUpTo: 0 };
       const request = { namespace: "default", key, delta: 5, initial: 100, writeConcern };
-      const send = (wire: Wire) => wire.call(increment, { ...request, ...identity }, callMs);
+      const send = (wire: RawClient) => wire.call(increment, { ...request, ...identity }, callMs);
       const first = await send(wireOf(victim));
       expect(first.value).toBe(105);
       cluster.signal(victim, "SIGKILL");
@@ -162,7 +165,7 @@ describe("a retried increment", () => {
       const { value } = await wireOf(rest[0] ?? "").call(get, { namespace: "default", key });
       expect(Buffer.from(value).toString()).toBe("110");
       cluster.restart(victim);
-      await cluster.untilWhole();
+      await cluster.untilHealthy();
       expect((await send(wireOf(victim))).value).toBe(105);
     }
   });

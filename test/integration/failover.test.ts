@@ -35,7 +35,7 @@ type Victim = { readonly id: string; readonly leader: boolean; readonly led: rea
 /** Picks a node based on the cluster's current state. */
 async function pick(who: "most-primaries" | "leader" | "follower"): Promise<Victim> {
   const { admin } = cluster.client;
-  const status = await cluster.untilWhole();
+  const status = await cluster.untilHealthy();
   const nodes = [...status.nodes].sort((a, b) => b.primaries - a.primaries);
   const node = nodes.find(({ id }) => {
     if (who === "most-primaries") return true;
@@ -117,7 +117,7 @@ async function untilServing(victim: Victim): Promise<void> {
 const ledgers: LedgerLoad[] = [];
 
 async function killUnderLoad(kind: "most-primaries" | "leader"): Promise<void> {
-  const { appliedIndex } = await cluster.untilWhole();
+  const { appliedIndex } = await cluster.untilHealthy();
   const victim = await pick(kind);
   const items = cluster.client.namespace("ledger", { codec: text });
   const load = new LedgerLoad({ items, prefix: kind, keys });
@@ -142,7 +142,7 @@ async function killUnderLoad(kind: "most-primaries" | "leader"): Promise<void> {
   await expectExplained(victim, appliedIndex);
   for (const one of ledgers) expect(await one.findings()).toEqual([]);
   cluster.restart(victim.id);
-  await cluster.untilWhole();
+  await cluster.untilHealthy();
   for (const one of ledgers) expect(await one.findings()).toEqual([]);
 }
 
@@ -193,7 +193,7 @@ describe("kill -9 during a replay", () => {
     await untilServing(victim);
     await expectExplained(victim, appliedIndex);
     cluster.restart(victim.id);
-    await cluster.untilWhole();
+    await cluster.untilHealthy();
     for (const one of ledgers) expect(await one.findings()).toEqual([]);
   });
 });

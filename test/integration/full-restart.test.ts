@@ -70,7 +70,7 @@ async function begin(): Promise<void> {
   const items = cluster.client.namespace("users", { codec: text });
   await Promise.all(Array.from({ length: 50 }, (_, number) => items.set(`user-${number}`, "here")));
   for (const shard of [0, 7, 15]) await admin.failover({ shard }, { timeoutMs: 15_000 });
-  await cluster.untilWhole();
+  await cluster.untilHealthy();
 }
 
 describe("a stop of the whole cluster", () => {
@@ -104,7 +104,7 @@ describe("kill -9 of all nodes", () => {
       expect(cluster.starter.output()).toContain(`npx holdfast --config ${cluster.configOf(node)}`);
       cluster.restart(node);
     }
-    await cluster.untilWhole();
+    await cluster.untilHealthy();
     let after = await durableState();
     expectIntact(before, after);
     await expectEmptyAndReported(before, after);

@@ -29,7 +29,7 @@ function printedCommand(node: string): string[] {
 }
 
 async function terminateUnderLoad(node: string): Promise<void> {
-  const before = await cluster.untilWhole();
+  const before = await cluster.untilHealthy();
   const items = cluster.client.namespace("ledger", { codec: text });
   const load = new LedgerLoad({ items, prefix: `until-${node}-leaves`, keys });
   const running = load.run();
@@ -60,19 +60,19 @@ async function terminateUnderLoad(node: string): Promise<void> {
 
   expect(printedCommand(node)).toEqual(["npx", "holdfast", "--config", cluster.configOf(node)]);
   const again = cluster.restart(node);
-  await cluster.untilWhole();
+  await cluster.untilHealthy();
   expect(again.output()).toContain(`${node}: listening on ${cluster.addressOf(node)}`);
   expect(await load.findings()).toEqual([]);
 }
 
 describe("SIGTERM under load", () => {
   it("of a follower hands over without an error or a loss", async () => {
-    const { leader } = await cluster.untilWhole();
+    const { leader } = await cluster.untilHealthy();
     await terminateUnderLoad(leader === "n1" ? "n2" : "n1");
   });
 
   it("of the Raft leader hands over without an error or a loss", async () => {
-    const { leader } = await cluster.untilWhole();
+    const { leader } = await cluster.untilHealthy();
     await terminateUnderLoad(leader ?? "");
   });
 

@@ -44,7 +44,7 @@ describe("the launcher", () => {
     cluster.signal("n4", "SIGKILL");
     await eventually(() => expect(cluster.starter.output()).toContain("n4 has ended"));
     cluster.restart("n4");
-    await cluster.untilWhole();
+    await cluster.untilHealthy();
   });
 
   it("makes five of five nodes voters, survives two failures and saves its flags", async () => {
@@ -106,7 +106,7 @@ describe("cachectl and the working directory", () => {
       cluster.signal("n1", "SIGTERM");
       await eventually(() => expect(cluster.starter.output()).toContain("n1 has ended"));
       cluster.restart("n1", folder);
-      await cluster.untilWhole();
+      await cluster.untilHealthy();
       expect(await ctl(["losses"])).toBeInstanceOf(Array);
       expect(await ctl(["namespace", "get", "default"])).toMatchObject({
         name: "default",

@@ -65,7 +65,7 @@ export class LedgerLoad {
   async run(): Promise<void> {
     let next = 0;
     const work = async (): Promise<void> => {
-      while (next < this.#keys) await this.#live(next++);
+      while (next < this.#keys) await this.#exercise(next++);
     };
     await Promise.all(Array.from({ length: concurrency }, work));
   }
@@ -74,7 +74,7 @@ export class LedgerLoad {
   async findings(): Promise<string[]> {
     const findings: string[] = [];
     const entries = this.#ledger.entries();
-    const look = async (): Promise<void> => {
+    const verify = async (): Promise<void> => {
       for (const [key, entry] of entries) {
         const { acknowledged, possible } = entry;
         const content = await this.#items.get(key, { timeoutMs: 20_000 });
@@ -82,12 +82,12 @@ export class LedgerLoad {
         findings.push(`${key} holds ${content}, acknowledged was ${acknowledged}`);
       }
     };
-    await Promise.all(Array.from({ length: concurrency }, look));
+    await Promise.all(Array.from({ length: concurrency }, verify));
     return findings;
   }
 
   /** Sets one key. Every third is then overwritten, and every fifth deleted. */
-  async #live(number: number): Promise<void> {
+  async #exercise(number: number): Promise<void> {
     const key = `${this.#prefix}-${number}`;
     const entry: Entry = { acknowledged: undefined, possible: new Set() };
     this.#ledger.set(key, entry);
@@ -96,8 +96,8 @@ export class LedgerLoad {
     if (number % 5 === 0) steps.push(undefined);
     for (const content of steps) {
       entry.possible.add(content);
-      const bring = (options: () => CallOptions) => this.#bring(key, content, options());
-      const done = await retry(bring, this.outcomes, timeoutMs);
+      const write = (options: () => CallOptions) => this.#write(key, content, options());
+      const done = await retry(write, this.outcomes, timeoutMs);
       // The outcome is indeterminate: the write stays possible, and no later one depends on it.
       if (!done) return;
       entry.possible.delete(content);
@@ -107,7 +107,7 @@ export class LedgerLoad {
     }
   }
 
-  async #bring(key: string, content: Content, given: CallOptions): Promise<void> {
+  async #write(key: string, content: Content, given: CallOptions): Promise<void> {
     const onRetry = (error: CacheError): void => {
       this.#retries.set(error.code, (this.#retries.get(error.code) ?? 0) + 1);
       given.onRetry?.(error);

@@ -5,9 +5,9 @@ import { Redis } from "ioredis";
 import { expect, it, onTestFinished } from "vitest";
 import { slotOfText } from "../../src/model/slot.js";
 import { connect } from "../../src/sdk/index.js";
-import { clusterOfFile } from "../support/real-cluster.js";
+import { sharedCluster } from "../support/real-cluster.js";
 
-const cluster = clusterOfFile();
+const cluster = sharedCluster();
 const forLocks = { eviction: "none", write_concern: "insync", min_in_sync: "2", max_bytes: "16mb" };
 
 it("runs the guide's Redis example, keeps its lock through FLUSHALL, and reuses its name", async () => {
@@ -41,12 +41,12 @@ it("keeps locks through a primary crash and fences late writes", async () => {
   const row = { fence: 0, writes: 0 };
   const fences: number[] = [];
   let holders = 0;
-  let together = 0;
+  let maxHolders = 0;
   const work = async (at: number): Promise<void> => {
     const locks = clients[at % clients.length]?.namespace("locks");
     for (let round = 0; round < 8; round++) {
       await locks?.lock("job", { ttl: "10s" }, async ({ fence }) => {
-        together = Math.max(together, ++holders);
+        maxHolders = Math.max(maxHolders, ++holders);
         await delay(10);
         expect(fence).toBeGreaterThan(row.fence);
         row.fence = fence;
@@ -62,7 +62,7 @@ it("keeps locks through a primary crash and fences late writes", async () => {
   const victim = map.shards[map.slotTable[slotOfText("job")] ?? -1]?.primary?.node ?? "";
   cluster().signal(victim, "SIGKILL");
   await working;
-  expect(together).toBe(1);
+  expect(maxHolders).toBe(1);
   expect(row.writes).toBe(40);
   expect(new Set(fences).size).toBe(40);
   cluster().restart(victim);
@@ -70,7 +70,7 @@ it("keeps locks through a primary crash and fences late writes", async () => {
 });
 
 it("enforces a rate limit exactly across processes", async () => {
-  await cluster().untilWhole();
+  await cluster().untilHealthy();
   const { endpoints } = cluster();
   const clients = await Promise.all([1, 2, 3].map(() => connect({ endpoints, shared: false })));
   const events = Array.from({ length: 300 }, (_, at) => clients[at % 3]);

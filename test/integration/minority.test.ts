@@ -9,7 +9,7 @@ import { endOf } from "../built-programs.js";
 import { cachectlJson } from "../cli/run-cachectl.js";
 import { eventually } from "../eventually.js";
 import { RealCluster } from "../support/real-cluster.js";
-import { type Ended, Wire } from "./wire-call.js";
+import { type CallResult, RawClient } from "./wire-call.js";
 
 /** This deadline is never reached, since every call is rejected long before. */
 const deadlineMs = 60_000;
@@ -39,10 +39,10 @@ const keys = keyPerShard();
 const item = (key: Buffer) => ({ namespace: "default", key });
 
 /** Sends one node a read and a write for every shard, concurrently. */
-function probeAllShards(wire: Wire): Promise<Ended<unknown>[]> {
+function probeAllShards(wire: RawClient): Promise<CallResult<unknown>[]> {
   const value = Buffer.from("late");
   return Promise.all(
-    keys.flatMap((key): Promise<Ended<unknown>>[] => [
+    keys.flatMap((key): Promise<CallResult<unknown>>[] => [
       wire.attempt(set, { ...item(key), value }, deadlineMs),
       wire.attempt(increment, { ...item(Buffer.from(`${key}-n`)) }, deadlineMs),
       wire.attempt(get, item(key), deadlineMs),
@@ -52,7 +52,7 @@ function probeAllShards(wire: Wire): Promise<Ended<unknown>[]> {
 
 /** Once its lease expires, the survivor promptly rejects everything with a specific error. */
 async function expectRefusals(survivor: string, label: string): Promise<void> {
-  using wire = new Wire(cluster.addressOf(survivor));
+  using wire = new RawClient(cluster.addressOf(survivor));
   const first = await probeAllShards(wire);
   // On a slow machine leases are longer, and may outlast some rounds.
   const second = await eventually(async () => {
@@ -61,10 +61,10 @@ async function expectRefusals(survivor: string, label: string): Promise<void> {
     return round;
   });
   // The first requests may succeed while the lease is still valid, but none may hang.
-  for (const ended of first) if (!ended.ok) expect(codes).toContain(ended.refusal.code);
-  const refusals = second.map((ended) => {
-    if (ended.ok) throw new Error(`answered: ${JSON.stringify(ended.reply)}`);
-    return ended.refusal;
+  for (const result of first) if (!result.ok) expect(codes).toContain(result.refusal.code);
+  const refusals = second.map((result) => {
+    if (result.ok) throw new Error(`answered: ${JSON.stringify(result.reply)}`);
+    return result.refusal;
   });
   for (const { code, outcome, message } of refusals) {
     expect(codes, message).toContain(code);
@@ -90,7 +90,7 @@ async function expectStatus(survivor: string): Promise<void> {
 }
 
 async function expectAdminRefusal(survivor: string): Promise<void> {
-  using wire = new Wire(cluster.addressOf(survivor));
+  using wire = new RawClient(cluster.addressOf(survivor));
   const refusal = await wire.refused(admin.createNamespace, { name: "never" }, 2000);
   expect(["NO_LEADER", "INDETERMINATE"]).toContain(refusal.code);
 }
@@ -134,7 +134,7 @@ describe("one of three nodes", () => {
     cluster.signal(other, "SIGCONT");
     await expectTwoServe();
     cluster.signal(leader, "SIGCONT");
-    await cluster.untilWhole();
+    await cluster.untilHealthy();
     const items = cluster.client.namespace("default", { codec: text });
     for (const key of keys) expect(await items.get(key, { timeoutMs: 15_000 })).toBe("again");
   });
@@ -150,7 +150,7 @@ describe("one of three nodes", () => {
     cluster.restart(second);
     await expectTwoServe();
     const last = cluster.restart(first);
-    await cluster.untilWhole();
+    await cluster.untilHealthy();
     last.child.kill("SIGTERM");
     expect(await endOf(last)).toBe(0);
   });

@@ -61,7 +61,7 @@ it("serves blocked clients in order after a failover and a handover", async () =
   gone.disconnect();
   await eventually(() => pusher.llen(key));
   cluster.restart("n2");
-  await cluster.untilWhole();
+  await cluster.untilHealthy();
   await pusher.rpush(key, "a", "b", "c", "d");
   expect(await Promise.all(taken.slice(1))).toEqual(["a", "b", "c"].map((one) => [key, one]));
   expect(await pusher.lrange(key, 0, -1)).toEqual(["d"]);
@@ -76,56 +76,56 @@ async function count(index: number): Promise<void> {
 }
 
 it("preserves acknowledged writes and atomicity when a node dies", async () => {
-  const answered = new Map<number, number>();
+  const acked = new Map<number, number>();
   let isDone = false;
   const work = async (first: number): Promise<void> => {
     for (let at = first; !isDone; at = (at + 8) % 64) {
       await count(at).then(
-        () => answered.set(at, (answered.get(at) ?? 0) + 1),
+        () => acked.set(at, (acked.get(at) ?? 0) + 1),
         () => undefined,
       );
     }
   };
   const load = Promise.all(Array.from({ length: 8 }, (_, first) => work(first)));
-  await eventually(() => expect(answered.size).toBe(64));
+  await eventually(() => expect(acked.size).toBe(64));
   cluster.signal("n2", "SIGKILL");
-  const before = new Map(answered);
+  const before = new Map(acked);
   // Every slot is served again.
   await eventually(() => {
-    for (const [at, times] of before) expect(answered.get(at)).toBeGreaterThan(times);
+    for (const [at, times] of before) expect(acked.get(at)).toBeGreaterThan(times);
   });
   isDone = true;
   await load;
-  for (const [at, times] of answered) {
+  for (const [at, times] of acked) {
     const [a, b] = await client.mget(`{${at}}:a`, `{${at}}:b`);
     expect(a, `both counters of ${at}`).toBe(b);
     expect(Number(a)).toBeGreaterThanOrEqual(times);
   }
   cluster.restart("n2");
-  await cluster.untilWhole();
+  await cluster.untilHealthy();
 });
 
 it("proxies the keys of another node that dies or restarts", async () => {
   const redis = new Redis(cluster.redisPort("n1", "proxy"), "127.0.0.1");
   const view = new Redis(cluster.redisPort("n1", "cluster"), "127.0.0.1");
   /** The number of replies per key, and all errors. */
-  const answered = new Map<number, number>();
+  const acked = new Map<number, number>();
   const errors = new Set<string>();
   let isDone = false;
   const work = async (first: number): Promise<void> => {
     for (let at = first; !isDone; at = (at + 8) % 64) {
       await redis.set(`over:${at}`, "v").then(
-        () => answered.set(at, (answered.get(at) ?? 0) + 1),
+        () => acked.set(at, (acked.get(at) ?? 0) + 1),
         (error: Error) => errors.add(error.message),
       );
     }
   };
   const load = Promise.all(Array.from({ length: 8 }, (_, first) => work(first)));
   const untilAllServed = async (): Promise<void> => {
-    const before = new Map(answered);
+    const before = new Map(acked);
     await eventually(() => {
       for (let at = 0; at < 64; at++) {
-        expect(answered.get(at) ?? 0).toBeGreaterThan(before.get(at) ?? 0);
+        expect(acked.get(at) ?? 0).toBeGreaterThan(before.get(at) ?? 0);
       }
     });
   };
@@ -141,7 +141,7 @@ it("proxies the keys of another node that dies or restarts", async () => {
     });
     if (program !== undefined) await endOf(program);
     program = cluster.restart("n2");
-    await cluster.untilWhole();
+    await cluster.untilHealthy();
   }
   isDone = true;
   await load;

@@ -70,7 +70,7 @@ async function writeAll(): Promise<ReadonlyMap<string, string>> {
 }
 
 /** Reads every key from the region's own nodes. */
-async function readNear(region: Region): Promise<ReadonlyMap<string, unknown>> {
+async function readLocally(region: Region): Promise<ReadonlyMap<string, unknown>> {
   const values = await Promise.all(
     keys.map(async (key) => {
       const read = await pagesIn(region).lookup(key, { readMode: "any" });
@@ -81,10 +81,10 @@ async function readNear(region: Region): Promise<ReadonlyMap<string, unknown>> {
   return new Map(values);
 }
 
-async function untilReadNear(written: ReadonlyMap<string, string>): Promise<void> {
+async function untilReplicated(written: ReadonlyMap<string, string>): Promise<void> {
   for (const region of names) {
     await eventually(async () => {
-      const values = await readNear(region);
+      const values = await readLocally(region);
       const wrong = keys.filter((key) => values.get(key) !== written.get(key));
       expect(wrong, `old in ${region}`).toEqual([]);
     });
@@ -111,9 +111,9 @@ async function deleteAll(missing?: string): Promise<void> {
     });
   }
   for (const region of names) {
-    expect([...(await readNear(region)).values()].filter((value) => value !== undefined)).toEqual(
-      [],
-    );
+    expect(
+      [...(await readLocally(region)).values()].filter((value) => value !== undefined),
+    ).toEqual([]);
   }
 }
 
@@ -122,7 +122,7 @@ it("sends each value to a region once, and reads it there", async () => {
   await eventually(async () => {
     const before = await bytesFromHome();
     const written = await writeAll();
-    await untilReadNear(written);
+    await untilReplicated(written);
     // Six bits of each byte are random. Two regions have two read replicas each.
     const perValue = ((await bytesFromHome()) - before) / keys.length / (valueBytes * 0.75);
     expect(perValue).toBeGreaterThan(remoteRegions.length * 0.9);
@@ -131,13 +131,13 @@ it("sends each value to a region once, and reads it there", async () => {
 });
 
 it("has deleted a key in all regions by the time the receipt arrives", async () => {
-  await untilReadNear(await writeAll());
+  await untilReplicated(await writeAll());
   await deleteAll();
 });
 
 it("serves negative entries and stale values to getOrLoad locally", async () => {
-  const terms = { read_mode: "any", ttl_negative: "1h", ttl_grace: "1h" };
-  await cluster.client.admin.createNamespace("bans", { ...terms, max_bytes: "4mb" });
+  const config = { read_mode: "any", ttl_negative: "1h", ttl_grace: "1h" };
+  await cluster.client.admin.createNamespace("bans", { ...config, max_bytes: "4mb" });
   const [home, remote] = clients.map((client) => client.namespace("bans", { codec: text }));
   await eventually(() => home?.getOrLoad("absent", () => undefined));
   await home?.set("stale", "old", { ttl: "1ms" });
@@ -159,7 +159,7 @@ it("continues when the relaying read replica is killed", async () => {
   const writes = writeAll();
   cluster.signal("n3", "SIGKILL");
   await writes;
-  await untilReadNear(await writeAll());
+  await untilReplicated(await writeAll());
   await deleteAll("n3");
-  await untilReadNear(await writeAll());
+  await untilReplicated(await writeAll());
 });

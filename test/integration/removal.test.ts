@@ -3,9 +3,9 @@
 import { expect, it } from "vitest";
 import { text } from "../../src/sdk/index.js";
 import { eventually } from "../eventually.js";
-import { clusterOfFile } from "../support/real-cluster.js";
+import { sharedCluster } from "../support/real-cluster.js";
 
-const cluster = clusterOfFile({ flags: ["--shards", "16"] });
+const cluster = sharedCluster({ flags: ["--shards", "16"] });
 /** The polling interval. Each poll adds work for a node that is moving shards. */
 const requestMs = 100;
 

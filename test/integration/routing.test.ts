@@ -10,17 +10,17 @@ import { text } from "../../src/sdk/index.js";
 import { cachectl, cachectlJson } from "../cli/run-cachectl.js";
 import { eventually } from "../eventually.js";
 import { RealCluster } from "../support/real-cluster.js";
-import { Wire } from "./wire-call.js";
+import { RawClient } from "./wire-call.js";
 
 const { get, set, delete: remove, batch, invalidate } = cacheServiceDefinition;
 const ids = ["n1", "n2", "n3"];
 const keys = Array.from({ length: 60 }, (_, number) => `anywhere-${number}`);
 
 let cluster: RealCluster;
-let wires: readonly Wire[];
+let wires: readonly RawClient[];
 beforeAll(async () => {
   cluster = await RealCluster.start();
-  wires = ids.map((id) => new Wire(cluster.addressOf(id)));
+  wires = ids.map((id) => new RawClient(cluster.addressOf(id)));
 });
 afterAll(async () => {
   for (const wire of wires) wire[Symbol.dispose]();
@@ -30,7 +30,7 @@ afterAll(async () => {
 const item = (name: string) => ({ namespace: "default", key: Buffer.from(name) });
 
 /** Rotates the nodes, so that a key is written, read and deleted through different ones. */
-function turn(number: number): [Wire, Wire, Wire] {
+function rotate(number: number): [RawClient, RawClient, RawClient] {
   const [a, b, c] = [0, 1, 2].map((step) => wires[(number + step) % wires.length]);
   if (a === undefined || b === undefined || c === undefined) throw new Error("no nodes");
   return [a, b, c];
@@ -73,7 +73,7 @@ describe("any node", () => {
   it("accepts any key, which only the owner serves", async () => {
     const owners = new Set<string>();
     for (const [number, name] of keys.entries()) {
-      const [writer, reader, remover] = turn(number);
+      const [writer, reader, remover] = rotate(number);
       const stored = await writer.call(set, { ...item(name), value: Buffer.from(name) });
       const hit = await reader.call(get, item(name));
       expect(Buffer.from(hit.value).toString()).toBe(name);
@@ -97,7 +97,7 @@ describe("any node", () => {
     const items = keys.map((name) => ({
       set: { ...item(name), value: Buffer.from(`in-${name}`) },
     }));
-    const [writer, reader, remover] = turn(0);
+    const [writer, reader, remover] = rotate(0);
     const written = await writer.call(batch, { items });
     expect(written.results.filter((result) => result.error)).toEqual([]);
     const read = await reader.call(batch, { items: keys.map((name) => ({ get: item(name) })) });

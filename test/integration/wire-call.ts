@@ -16,7 +16,7 @@ export type Refusal = {
 };
 
 /** A call's reply or error. */
-export type Ended<Reply> =
+export type CallResult<Reply> =
   | { readonly ok: true; readonly reply: Reply; readonly elapsedMs: number }
   | { readonly ok: false; readonly refusal: Refusal };
 
@@ -31,7 +31,7 @@ type Method<Request, Reply> = {
 const defaultMs = 60_000;
 
 /** A direct connection to one node. */
-export class Wire implements Disposable {
+export class RawClient implements Disposable {
   readonly #client: Client;
 
   constructor(address: string) {
@@ -46,7 +46,7 @@ export class Wire implements Disposable {
     request: Request,
     deadlineMs = defaultMs,
     headers = new Metadata(),
-  ): Promise<Ended<Reply>> {
+  ): Promise<CallResult<Reply>> {
     const startedAt = performance.now();
     return new Promise((resolve) => {
       this.#client.makeUnaryRequest(
@@ -71,9 +71,9 @@ export class Wire implements Disposable {
     request: Request,
     deadlineMs = defaultMs,
   ): Promise<Reply> {
-    const ended = await this.attempt(method, request, deadlineMs);
-    if (ended.ok) return ended.reply;
-    const { code, message, status } = ended.refusal;
+    const result = await this.attempt(method, request, deadlineMs);
+    if (result.ok) return result.reply;
+    const { code, message, status } = result.refusal;
     throw new Error(`${method.path}: ${status} ${code} ${message}`);
   }
 
@@ -84,9 +84,9 @@ export class Wire implements Disposable {
     deadlineMs = defaultMs,
     headers = new Metadata(),
   ): Promise<Refusal> {
-    const ended = await this.attempt(method, request, deadlineMs, headers);
-    if (!ended.ok) return ended.refusal;
-    throw new Error(`${method.path} succeeded: ${JSON.stringify(ended.reply)}`);
+    const result = await this.attempt(method, request, deadlineMs, headers);
+    if (!result.ok) return result.refusal;
+    throw new Error(`${method.path} succeeded: ${JSON.stringify(result.reply)}`);
   }
 
   [Symbol.dispose](): void {
@@ -102,13 +102,13 @@ export function rawMethod(path: string): Method<Buffer, Buffer> {
 function refusalOf(error: ServiceError | null, elapsedMs: number): Refusal {
   const { code: status = -1, details = "no reply", metadata = new Metadata() } = error ?? {};
   const [trailer] = metadata.get("holdfast-error-bin");
-  const described = trailer instanceof Uint8Array ? cache.v1.Error.decode(trailer) : undefined;
+  const decoded = trailer instanceof Uint8Array ? cache.v1.Error.decode(trailer) : undefined;
   return {
     status,
-    code: described?.code ?? "",
-    message: described?.message ?? details,
-    outcome: described?.outcome,
-    shard: described?.shard ?? undefined,
+    code: decoded?.code ?? "",
+    message: decoded?.message ?? details,
+    outcome: decoded?.outcome,
+    shard: decoded?.shard ?? undefined,
     elapsedMs,
   };
 }

@@ -90,22 +90,22 @@ function send(
 ): () => TimedResult | undefined {
   const { process, cache, clock } = runningOf(cluster.nodes.get(at));
   const startedAt = cluster.now;
-  let answered: TimedResult | undefined;
+  let result: TimedResult | undefined;
   process.run("client", () => {
     const deadline = after(clock.now(), 5000);
     cache.execute(request, { ...options, epoch: epoch(options.epoch), deadline }, (executed) => {
-      answered = { executed, elapsedMs: cluster.now - startedAt };
+      result = { executed, elapsedMs: cluster.now - startedAt };
     });
   });
-  return () => answered;
+  return () => result;
 }
 
 /** Waits for the response, for at most the primary wait plus one forward. */
 function responseOf(pending: () => TimedResult | undefined): TimedResult {
   until("answered", 2500, () => pending() !== undefined);
-  const answered = pending();
-  if (answered === undefined) throw new Error("not answered");
-  return answered;
+  const result = pending();
+  if (result === undefined) throw new Error("not answered");
+  return result;
 }
 
 const getOf = (key: Uint8Array): DataRequest => ({
@@ -184,7 +184,7 @@ describe("a node with a stale map", () => {
     const pending = send(behind, incrementOf(key), { mayForward: true, epoch: 0 });
     cluster.runFor(300);
     expect(pending()).toBeUndefined();
-    cluster.network.mend(to, behind);
+    cluster.network.reconnect(to, behind);
     const response = responseOf(pending);
     expect(response.executed).toMatchObject({ ok: true, reply: { kind: "increment", value: 1 } });
     expect(response.elapsedMs).toBeLessThan(1200);

@@ -158,7 +158,7 @@ describe("a rolling update", () => {
 function cluster(ids: readonly string[]) {
   const nodes = new Map(ids.map((id) => [id, { id, state: "ACTIVE", primaries: 1, backups: 1 }]));
   const drains = new Map<string, string | undefined>();
-  const asked: string[] = [];
+  const requests: string[] = [];
   const put = (id: string, change: Partial<NodeView>) => Object.assign(nodes.get(id) ?? {}, change);
   const admin = {
     nodes: async () => structuredClone([...nodes.values()]),
@@ -169,7 +169,7 @@ function cluster(ids: readonly string[]) {
       reason,
     }: Parameters<ScaleDownAdmin["setNodeState"]>[0]) => {
       if (node === "cache-9") throw new Error("too few nodes remain");
-      asked.push(`${node} ${state}`);
+      requests.push(`${node} ${state}`);
       put(node, { state });
       if (state === "DRAINING") drains.set(node, reason);
     },
@@ -178,7 +178,7 @@ function cluster(ids: readonly string[]) {
     drains.delete(id);
     put(id, { primaries: 0, backups: 0 });
   };
-  return { admin, asked, put, empty };
+  return { admin, requests, put, empty };
 }
 
 describe("scaling down", () => {
@@ -186,37 +186,37 @@ describe("scaling down", () => {
   const scaleDown = () => new ScaleDown({ name: "cache", onStep: () => undefined });
 
   it("removes only its own nodes, once they are empty or dead", async () => {
-    const { admin, asked, put, empty } = cluster([...pods, "cache-us-7", "cache-07", "witness"]);
+    const { admin, requests, put, empty } = cluster([...pods, "cache-us-7", "cache-07", "witness"]);
     put("cache-4", { state: "FENCED" });
     put("cache-1", { state: "FENCED" });
     for (let pass = 0; pass < 2; pass++) await scaleDown().step(admin, 3);
-    expect(asked).toEqual(["cache-3 DRAINING", "cache-4 GONE"]);
+    expect(requests).toEqual(["cache-3 DRAINING", "cache-4 GONE"]);
     empty("cache-3");
     await scaleDown().step(admin, 3);
-    expect(asked.slice(2)).toEqual(["cache-3 GONE"]);
+    expect(requests.slice(2)).toEqual(["cache-3 GONE"]);
   });
 
   it("removes no node if too few would remain", async () => {
-    const { admin, asked } = cluster(pods);
+    const { admin, requests } = cluster(pods);
     for (const replicas of [0, 1, 2]) await scaleDown().step(admin, replicas);
-    expect(asked).toEqual([]);
+    expect(requests).toEqual([]);
   });
 
   it("completes even after scaling up again, unlike an operator's drain", async () => {
-    const { admin, asked, empty } = cluster(pods);
+    const { admin, requests, empty } = cluster(pods);
     await scaleDown().step(admin, 4);
     await admin.setNodeState({ node: "cache-1", state: "DRAINING", reason: "a new disk" });
     const restarted = scaleDown();
     await restarted.step(admin, 5);
     for (const id of ["cache-1", "cache-4"]) empty(id);
     await restarted.step(admin, 5);
-    expect(asked.slice(2)).toEqual(["cache-4 GONE"]);
+    expect(requests.slice(2)).toEqual(["cache-4 GONE"]);
   });
 
   it("continues with other nodes when the cluster refuses one", async () => {
-    const { admin, asked } = cluster(["cache-9", ...pods]);
+    const { admin, requests } = cluster(["cache-9", ...pods]);
     await expect(scaleDown().step(admin, 4)).rejects.toThrow("too few nodes remain");
-    expect(asked).toEqual(["cache-4 DRAINING"]);
+    expect(requests).toEqual(["cache-4 DRAINING"]);
   });
 });
 

@@ -9,7 +9,7 @@ const [keys, keyBytes, roundTripMs, timeoutMs] = [30_000, 200, 280, 5000];
 it.each([
   [100_000_000, 10_000],
   [200_000, 900],
-])("at %i bytes a second, delivers %i keys a second without a timeout", (bandwidth, least) => {
+])("at %i bytes a second, delivers %i keys a second without a timeout", (bandwidth, minRate) => {
   const lane = new Lane({ replicas: 0, isSelf: false });
   const names = Array.from({ length: keys }, (_, at) => `${at}`.padEnd(keyBytes, "x"));
   lane.add({ namespace: "pages", kind: "keys", soft: false, names }, instant(0));
@@ -26,5 +26,5 @@ it.each([
     const due = responses.splice(0, responses.findLastIndex(({ at }) => at <= now) + 1);
     for (const { batch } of due) lane.sent(batch, true, instant(now));
   }
-  expect((1000 * keys) / now).toBeGreaterThan(least);
+  expect((1000 * keys) / now).toBeGreaterThan(minRate);
 });

@@ -52,8 +52,8 @@ beforeAll(async () => {
     await eventually(async () => expect((await admin.cluster()).version).toBeGreaterThan(3));
     for (const [at, name] of modes.entries()) {
       const link = name === "one-slot" ? "deletes" : name;
-      const terms = { ttl_max: "1h", ttl_grace: "1m", max_bytes: "4mb", redis_db: at + 1 };
-      await admin.createNamespace(name, { link, one_slot: name === "one-slot", ...terms });
+      const config = { ttl_max: "1h", ttl_grace: "1m", max_bytes: "4mb", redis_db: at + 1 };
+      await admin.createNamespace(name, { link, one_slot: name === "one-slot", ...config });
     }
   }
   const targets = { us: { cache: target.address } };

@@ -4,7 +4,7 @@ import { type HealthFacts, healthOf } from "../../src/model/cluster-health.js";
 
 const shards = { total: 8, serving: 8, underReplicated: 0, unserved: [], shortOfCopies: [] };
 const five = ["n1", "n2", "n3", "n4", "n5"];
-const whole: HealthFacts = {
+const healthy: HealthFacts = {
   shards,
   members: five.slice(0, 3),
   silent: [],
@@ -14,7 +14,7 @@ const whole: HealthFacts = {
   lostVotes: [],
   copies: 2,
 };
-const health = (changed: Partial<HealthFacts>) => healthOf({ ...whole, ...changed });
+const health = (changed: Partial<HealthFacts>) => healthOf({ ...healthy, ...changed });
 
 it("reports no problem when nothing is missing", () => {
   const summary = "8 of 8 shards serve";

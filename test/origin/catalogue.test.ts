@@ -4,7 +4,7 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { snapshotOf } from "../../src/origin/catalogue.js";
 import { Database } from "../../src/postgres/database.js";
 import { loadPg } from "../../src/postgres/packages.js";
-import { noPostgres, OwnPostgres, postgresPrograms } from "./own-postgres.js";
+import { noPostgres, postgresPrograms, TestPostgres } from "./own-postgres.js";
 
 const isMissing = postgresPrograms() === undefined;
 if (isMissing) process.stderr.write(`skipped: schema snapshot tests; ${noPostgres}\n`);
@@ -43,11 +43,11 @@ const newer = [
 type Entry = { readonly oid: string; readonly filtered: boolean };
 
 describe.skipIf(isMissing)("a schema snapshot", () => {
-  let postgres: OwnPostgres;
+  let postgres: TestPostgres;
   let database: Database;
   let isNew = false;
   beforeAll(async () => {
-    postgres = await OwnPostgres.start();
+    postgres = await TestPostgres.start();
     database = new Database(await loadPg(), postgres.url, 1);
     await postgres.sql(setup);
     const version = "SELECT current_setting('server_version_num')::int >= 150000 AS new";
@@ -62,8 +62,8 @@ describe.skipIf(isMissing)("a schema snapshot", () => {
   it("has the tables of every kind of publication", async () => {
     for (const content of isNew ? [...contents, ...newer] : contents) {
       for (const isViaRoot of [false, true]) {
-        const output = `${content} WITH (publish_via_partition_root = ${isViaRoot})`;
-        await postgres.sql(`CREATE PUBLICATION holdfast ${output}`);
+        const definition = `${content} WITH (publish_via_partition_root = ${isViaRoot})`;
+        await postgres.sql(`CREATE PUBLICATION holdfast ${definition}`);
         const listed = await postgres.sql<Entry>(`
           SELECT c.oid::text AS oid, to_jsonb(t) ->> 'rowfilter' IS NOT NULL AS filtered
           FROM pg_publication_tables t JOIN pg_class c ON c.relname = tablename
@@ -72,14 +72,19 @@ describe.skipIf(isMissing)("a schema snapshot", () => {
         const allParts = (await snapshot()).tables.flatMap(({ parts }) => parts);
         expect(allParts.length).toBeGreaterThan(tables.length);
         for (const { oid, name, loggedAs, isFiltered } of allParts) {
-          const above = await postgres.sql<{ oid: string }>(
+          const ancestors = await postgres.sql<{ oid: string }>(
             "SELECT relid::oid::text AS oid FROM pg_partition_ancestors($1)",
             [oid],
           );
-          const all = [oid, ...above.map((one) => one.oid)];
+          const all = [oid, ...ancestors.map((one) => one.oid)];
           const expected = all.findLast((one) => entries.has(one)) ?? null;
           const isPart = expected !== null && entries.get(expected);
-          expect([output, name, loggedAs, isFiltered]).toEqual([output, name, expected, isPart]);
+          expect([definition, name, loggedAs, isFiltered]).toEqual([
+            definition,
+            name,
+            expected,
+            isPart,
+          ]);
         }
         await postgres.sql("DROP PUBLICATION holdfast");
       }

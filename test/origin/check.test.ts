@@ -4,7 +4,7 @@ import { type AddressInfo, createServer } from "node:net";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { checkOrigin } from "../../src/origin/origin-check.js";
 import { eventually } from "../eventually.js";
-import { noPostgres, OwnPostgres, postgresPrograms } from "./own-postgres.js";
+import { noPostgres, postgresPrograms, TestPostgres } from "./own-postgres.js";
 
 const isMissing = postgresPrograms() === undefined;
 if (isMissing) process.stderr.write(`skipped: origin check tests; ${noPostgres}\n`);
@@ -14,13 +14,13 @@ const check: typeof checkOrigin = (origin, options) =>
   checkOrigin(origin, { cacheTimeoutMs: 50, ...options });
 
 describe.skipIf(isMissing)("origin check", () => {
-  let postgres: OwnPostgres;
+  let postgres: TestPostgres;
   // The default port may belong to a developer's cluster.
   const noCache = createServer((socket) => socket.destroy());
   afterAll(() => void noCache.close());
   beforeAll(async () => {
     await once(noCache.listen(0, "127.0.0.1"), "listening");
-    postgres = await OwnPostgres.start({ wal_level: "replica", max_slot_wal_keep_size: "-1" });
+    postgres = await TestPostgres.start({ wal_level: "replica", max_slot_wal_keep_size: "-1" });
   });
   afterAll(() => postgres?.[Symbol.asyncDispose]());
 
@@ -83,7 +83,7 @@ describe.skipIf(isMissing)("origin check", () => {
   });
 
   it("tries the worker's operations under any search path, without side effects", async () => {
-    await using server = await OwnPostgres.start();
+    await using server = await TestPostgres.start();
     await server.sql(`
       CREATE SCHEMA shop;
       CREATE TABLE users (id int PRIMARY KEY, org_id int);
@@ -132,7 +132,7 @@ describe.skipIf(isMissing)("origin check", () => {
   });
 
   it("reports unusable tables, and workers that could be mistaken for standbys", async () => {
-    await using server = await OwnPostgres.start({
+    await using server = await TestPostgres.start({
       ...{ synchronous_standby_names: "ANY 1 (*)", synchronous_commit: "local" },
     });
     await server.sql(`
@@ -159,7 +159,7 @@ describe.skipIf(isMissing)("origin check", () => {
   });
 
   it("never blocks writers, regardless of generated columns and other publications", async () => {
-    await using server = await OwnPostgres.start();
+    await using server = await TestPostgres.start();
     const [version] = await server.sql<{ is: number }>(
       "SELECT current_setting('server_version_num')::int AS is",
     );
@@ -193,7 +193,7 @@ describe.skipIf(isMissing)("origin check", () => {
   });
 
   it("does not wait for a locked table", async () => {
-    await using server = await OwnPostgres.start();
+    await using server = await TestPostgres.start();
     await server.sql(`
       CREATE TABLE users (id int PRIMARY KEY, org_id int); ALTER TABLE users REPLICA IDENTITY FULL;
       CREATE TABLE locked (id int PRIMARY KEY);

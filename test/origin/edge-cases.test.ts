@@ -5,7 +5,7 @@ import { OriginWorker } from "../../src/origin/index.js";
 import { type CacheClient, connect, text } from "../../src/sdk/index.js";
 import { eventually } from "../eventually.js";
 import { type OneNode, startOneNode } from "../server/one-node.js";
-import { noPostgres, OwnPostgres, postgresPrograms } from "./own-postgres.js";
+import { noPostgres, postgresPrograms, TestPostgres } from "./own-postgres.js";
 
 const isMissing = postgresPrograms() === undefined;
 if (isMissing) process.stderr.write(`skipped: change capture edge cases; ${noPostgres}\n`);
@@ -35,14 +35,14 @@ const setup = `
   CREATE DATABASE busy`;
 
 describe.skipIf(isMissing)("a worker", () => {
-  let postgres: OwnPostgres;
+  let postgres: TestPostgres;
   let node: OneNode;
   let cache: CacheClient;
   let worker: OriginWorker;
 
   beforeAll(async () => {
     const settings = { default_transaction_isolation: "serializable" };
-    [postgres, node] = await Promise.all([OwnPostgres.start(settings), startOneNode()]);
+    [postgres, node] = await Promise.all([TestPostgres.start(settings), startOneNode()]);
     cache = await connect({ endpoints: [node.address] });
     await cache.admin.createNamespace("all", { max_bytes: "1mb" });
     const policy = { origin: "read_through", write_policy: "write_through" };

@@ -5,7 +5,7 @@ import { type OriginOptions, OriginWorker } from "../../src/origin/index.js";
 import { type CacheClient, connect, json } from "../../src/sdk/index.js";
 import { eventually } from "../eventually.js";
 import { type OneNode, startOneNode } from "../server/one-node.js";
-import { noPostgres, OwnPostgres, postgresPrograms } from "./own-postgres.js";
+import { noPostgres, postgresPrograms, TestPostgres } from "./own-postgres.js";
 
 type User = { readonly id: number; readonly org_id: number; readonly name: string };
 
@@ -13,13 +13,13 @@ const isMissing = postgresPrograms() === undefined;
 if (isMissing) process.stderr.write(`skipped: origin worker tests; ${noPostgres}\n`);
 
 describe.skipIf(isMissing)("a worker", () => {
-  let postgres: OwnPostgres;
+  let postgres: TestPostgres;
   let node: OneNode;
   let cache: CacheClient;
   const users = () => cache.namespace("users", { codec: json<User>() });
 
   beforeAll(async () => {
-    [postgres, node] = await Promise.all([OwnPostgres.start(), startOneNode()]);
+    [postgres, node] = await Promise.all([TestPostgres.start(), startOneNode()]);
     cache = await connect({ endpoints: [node.address] });
     await cache.admin.createNamespace("users", {});
     await postgres.sql(`
@@ -129,7 +129,7 @@ describe.skipIf(isMissing)("a worker", () => {
   });
 
   it("avoids a permanent slot that could fill the database's disk", async () => {
-    await using unlimited = await OwnPostgres.start({ max_slot_wal_keep_size: "-1" });
+    await using unlimited = await TestPostgres.start({ max_slot_wal_keep_size: "-1" });
     await unlimited.sql("CREATE TABLE users (id int PRIMARY KEY, org_id int, name text)");
     await unlimited.sql("CREATE PUBLICATION holdfast FOR TABLE users");
     const worker = await startWorker({ postgres: unlimited.url });
@@ -142,7 +142,7 @@ describe.skipIf(isMissing)("a worker", () => {
   });
 
   it("runs and warns without a second free slot, and takes one when available", async () => {
-    await using small = await OwnPostgres.start({ max_replication_slots: "2" });
+    await using small = await TestPostgres.start({ max_replication_slots: "2" });
     await small.sql(`
       CREATE TABLE users (id int PRIMARY KEY, org_id int, name text);
       CREATE PUBLICATION holdfast FOR TABLE users;

@@ -34,30 +34,30 @@ it("accepts driver-specific column formats", () => {
     ...{ worked: { hours: 8 }, photo: { type: "Buffer", data: [1] } },
     ...{ friends: ["5", "6"], until: null },
   };
-  const shown = { ...item, value: bytes(manyTypes) };
-  expect(matchesRow(bytes(cached), shown)).toBe(true);
+  const loaded = { ...item, value: bytes(manyTypes) };
+  expect(matchesRow(bytes(cached), loaded)).toBe(true);
   for (const wrong of [
     { born: "1990-05-03T22:00:00.000Z" },
     { seen: "2026-01-02T02:04:06.500Z" },
     { friends: ["5", "7"] },
   ]) {
-    expect(matchesRow(bytes({ ...cached, ...wrong }), shown)).toBe(false);
+    expect(matchesRow(bytes({ ...cached, ...wrong }), loaded)).toBe(false);
   }
 });
 
 it("distinguishes large numbers", () => {
   const text = '{"id":1234567890123456789,"share":0.33333333333333333333,"n":1e21}';
-  const shown = { ...item, value: Buffer.from(text) };
+  const loaded = { ...item, value: Buffer.from(text) };
   for (const right of [
     text,
     '{"id":"1234567890123456789"}',
     '{"share":0.3333333333333333}',
     '{"n":1000000000000000000000}',
   ]) {
-    expect(matchesRow(Buffer.from(right), shown)).toBe(true);
+    expect(matchesRow(Buffer.from(right), loaded)).toBe(true);
   }
   for (const wrong of ['{"id":1234567890123456800}', '{"share":0.33333333333333333334}']) {
-    expect(matchesRow(Buffer.from(wrong), shown)).toBe(false);
+    expect(matchesRow(Buffer.from(wrong), loaded)).toBe(false);
   }
 });
 

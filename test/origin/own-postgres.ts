@@ -9,7 +9,7 @@ import { join } from "node:path";
 import pg from "pg";
 
 /** Installation directories, each with a subdirectory per version. */
-const homes = ["/usr/lib/postgresql", "/usr/local/lib/postgresql", "/opt/homebrew/opt"];
+const installDirs = ["/usr/lib/postgresql", "/usr/local/lib/postgresql", "/opt/homebrew/opt"];
 
 /**
  * The server's bin directory: POSTGRES_BIN, or that of the newest installed version. Undefined if
@@ -18,7 +18,7 @@ const homes = ["/usr/lib/postgresql", "/usr/local/lib/postgresql", "/opt/homebre
 export function postgresPrograms(): string | undefined {
   const { POSTGRES_BIN: chosen } = process.env;
   if (chosen) return chosen;
-  const versions = homes.flatMap((home) => {
+  const versions = installDirs.flatMap((home) => {
     if (!existsSync(home)) return [];
     const names = readdirSync(home).filter((name) => /^(?:postgresql@)?\d+$/.test(name));
     return names.map((name) => ({ version: Number(name.replace(/\D/g, "")), home, name }));
@@ -39,7 +39,7 @@ export function crashTolerantPool(config: pg.PoolConfig): pg.Pool {
 }
 
 /** The user that runs the server. */
-function runner(): { readonly uid: number; readonly gid: number } | undefined {
+function serverUser(): { readonly uid: number; readonly gid: number } | undefined {
   if (process.getuid?.() !== 0) return undefined;
   for (const name of ["postgres", "nobody"]) {
     try {
@@ -63,7 +63,7 @@ function freePort(): Promise<number> {
   });
 }
 
-export class OwnPostgres implements AsyncDisposable {
+export class TestPostgres implements AsyncDisposable {
   readonly port: number;
   readonly #programs: string;
   readonly #folder: string;
@@ -85,11 +85,11 @@ export class OwnPostgres implements AsyncDisposable {
   }
 
   /** @param settings for postgresql.conf; logical replication is already configured */
-  static async start(settings: Readonly<Record<string, string>> = {}): Promise<OwnPostgres> {
+  static async start(settings: Readonly<Record<string, string>> = {}): Promise<TestPostgres> {
     const programs = postgresPrograms();
     if (programs === undefined) throw new Error(noPostgres);
     const folder = mkdtempSync(join(tmpdir(), "holdfast-postgres-"));
-    const user = runner();
+    const user = serverUser();
     if (user !== undefined) chownSync(folder, user.uid, user.gid);
     const flags = ["-A", "trust", "-U", "holdfast", "-E", "UTF8", "--locale=C", "--no-sync"];
     execFileSync(join(programs, "initdb"), ["-D", join(folder, "data"), ...flags], {
@@ -97,23 +97,23 @@ export class OwnPostgres implements AsyncDisposable {
       cwd: folder,
       stdio: "pipe",
     });
-    const own = new OwnPostgres(programs, folder, await freePort(), settings);
-    await own.begin();
-    return own;
+    const server = new TestPostgres(programs, folder, await freePort(), settings);
+    await server.begin();
+    return server;
   }
 
   /** Starts a streaming standby of this server. */
-  async standby(settings: Readonly<Record<string, string>> = {}): Promise<OwnPostgres> {
+  async standby(settings: Readonly<Record<string, string>> = {}): Promise<TestPostgres> {
     const folder = mkdtempSync(join(tmpdir(), "holdfast-postgres-"));
-    const user = runner();
+    const user = serverUser();
     if (user !== undefined) chownSync(folder, user.uid, user.gid);
     const flags = ["-d", this.url, "-D", join(folder, "data"), "-R", "-c", "fast", "--no-sync"];
     const options = { ...user, cwd: folder, stdio: "pipe" } as const;
     execFileSync(join(this.#programs, "pg_basebackup"), flags, options);
     const all = { hot_standby_feedback: "on", ...settings };
-    const own = new OwnPostgres(this.#programs, folder, await freePort(), all);
-    await own.begin();
-    return own;
+    const server = new TestPostgres(this.#programs, folder, await freePort(), all);
+    await server.begin();
+    return server;
   }
 
   /** The URL of the database. */
@@ -138,7 +138,7 @@ export class OwnPostgres implements AsyncDisposable {
     const lines = Object.entries(settings).map(([name, value]) => `${name} = '${value}'\n`);
     writeFileSync(join(data, "postgresql.conf"), lines.join(""));
     this.#server = spawn(join(this.#programs, "postgres"), ["-D", data], {
-      ...runner(),
+      ...serverUser(),
       cwd: this.#folder,
       stdio: ["ignore", "ignore", "pipe"],
     });

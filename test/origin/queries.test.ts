@@ -16,7 +16,7 @@ import {
 } from "../../src/sdk/query-board.js";
 import { eventually } from "../eventually.js";
 import { type OneNode, startOneNode } from "../server/one-node.js";
-import { noPostgres, OwnPostgres, postgresPrograms } from "./own-postgres.js";
+import { noPostgres, postgresPrograms, TestPostgres } from "./own-postgres.js";
 
 const isMissing = postgresPrograms() === undefined;
 if (isMissing) process.stderr.write(`skipped: query caching worker tests; ${noPostgres}\n`);
@@ -39,7 +39,7 @@ const setup = `
   CREATE PUBLICATION holdfast FOR ALL TABLES WITH (publish_via_partition_root = true)`;
 
 describe.skipIf(isMissing)("a worker for cached queries", () => {
-  let postgres: OwnPostgres;
+  let postgres: TestPostgres;
   let node: OneNode;
   let cache: CacheClient;
   let worker: OriginWorker;
@@ -48,7 +48,7 @@ describe.skipIf(isMissing)("a worker for cached queries", () => {
   const board = async () => (await results().get(boardKey(id))) as QueryBoard | undefined;
 
   beforeAll(async () => {
-    [postgres, node] = await Promise.all([OwnPostgres.start(), startOneNode()]);
+    [postgres, node] = await Promise.all([TestPostgres.start(), startOneNode()]);
     cache = await connect({ endpoints: [node.address] });
     await postgres.sql(setup);
     const [row] = await postgres.sql<Record<string, string>>(databaseIdQuery);

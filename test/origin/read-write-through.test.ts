@@ -12,7 +12,7 @@ import { loadPg } from "../../src/postgres/packages.js";
 import { type CacheClient, connect, json } from "../../src/sdk/index.js";
 import { eventually } from "../eventually.js";
 import { type OneNode, startOneNode } from "../server/one-node.js";
-import { noPostgres, OwnPostgres, postgresPrograms } from "./own-postgres.js";
+import { noPostgres, postgresPrograms, TestPostgres } from "./own-postgres.js";
 
 type User = { readonly id: number; readonly org_id?: number | null; readonly name: string };
 
@@ -31,14 +31,14 @@ afterAll(async () => {
 });
 
 describe.skipIf(isMissing)("a table", () => {
-  let postgres: OwnPostgres;
+  let postgres: TestPostgres;
   let worker: OriginWorker;
   const users = () => cache.namespace("users", { codec: json<User>() });
   const row = async (id: number) =>
     (await postgres.sql<User>("SELECT * FROM users WHERE id = $1", [id]))[0];
 
   beforeAll(async () => {
-    postgres = await OwnPostgres.start();
+    postgres = await TestPostgres.start();
     await cache.admin.createNamespace("users", {
       origin: "read_through",
       write_policy: "write_through",

@@ -14,19 +14,19 @@ import { checkOrigin } from "../../src/origin/origin-check.js";
 import { type CacheClient, connect, text } from "../../src/sdk/index.js";
 import { eventually } from "../eventually.js";
 import { type OneNode, startOneNode } from "../server/one-node.js";
-import { noPostgres, OwnPostgres, postgresPrograms } from "./own-postgres.js";
+import { noPostgres, postgresPrograms, TestPostgres } from "./own-postgres.js";
 
 type Tables = { users: { id: number; name: string } };
 type Region = { readonly node: OneNode; readonly cache: CacheClient };
 
 const programs = postgresPrograms();
 if (programs === undefined) process.stderr.write(`skipped: workers in regions; ${noPostgres}\n`);
-const about = programs && `${execFileSync(join(programs, "postgres"), ["--version"])}`;
-const decodesOnStandby = Number(/\d+/.exec(about ?? "")?.[0]) >= 16;
+const versionText = programs && `${execFileSync(join(programs, "postgres"), ["--version"])}`;
+const decodesOnStandby = Number(/\d+/.exec(versionText ?? "")?.[0]) >= 16;
 
 describe.skipIf(programs === undefined)("a cluster and a worker per region", () => {
-  let primary: OwnPostgres;
-  let standby: OwnPostgres;
+  let primary: TestPostgres;
+  let standby: TestPostgres;
   let eu: Region;
   let us: Region;
 
@@ -38,7 +38,7 @@ describe.skipIf(programs === undefined)("a cluster and a worker per region", () 
   }
 
   beforeAll(async () => {
-    [primary, eu, us] = await Promise.all([OwnPostgres.start(), region(), region()]);
+    [primary, eu, us] = await Promise.all([TestPostgres.start(), region(), region()]);
     await primary.sql(`
       CREATE TABLE users (id int PRIMARY KEY, name text);
       INSERT INTO users SELECT i, 'old' FROM generate_series(1, 100) i;
@@ -54,7 +54,7 @@ describe.skipIf(programs === undefined)("a cluster and a worker per region", () 
     await primary?.[Symbol.asyncDispose]();
   });
 
-  const optionsOf = ({ node }: Region, postgres: OwnPostgres): OriginOptions => ({
+  const optionsOf = ({ node }: Region, postgres: TestPostgres): OriginOptions => ({
     cache: node.address,
     postgres: postgres.url,
     tables: { users: { namespace: "users", key: "{id}" } },
@@ -71,7 +71,7 @@ describe.skipIf(programs === undefined)("a cluster and a worker per region", () 
     return worker;
   }
   const users = ({ cache }: Region) => cache.namespace("users", { codec: text });
-  const read = (at: Region, from: OwnPostgres, id: number) =>
+  const read = (at: Region, from: TestPostgres, id: number) =>
     users(at).getOrLoad(`${id}`, async () => {
       const [row] = await from.sql<Tables["users"]>("SELECT * FROM users WHERE id = $1", [id]);
       return row?.name;
@@ -146,7 +146,7 @@ describe.skipIf(programs === undefined)("a cluster and a worker per region", () 
     const options = { ...optionsOf(us, standby), queries: true, max_staleness: "1s" };
     await using _worker = await startWorker(options);
     let outcome = "";
-    const open = ({ url }: OwnPostgres) => {
+    const open = ({ url }: TestPostgres) => {
       const pool = new pg.Pool({ connectionString: url });
       const dialect = holdfastCache(us.cache, new PostgresDialect({ pool }), {
         writeWait: "10s",

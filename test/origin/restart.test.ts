@@ -6,13 +6,13 @@ import { OriginWorker } from "../../src/origin/index.js";
 import { type CacheClient, connect, json } from "../../src/sdk/index.js";
 import { eventually } from "../eventually.js";
 import { type OneNode, startOneNode } from "../server/one-node.js";
-import { noPostgres, OwnPostgres, postgresPrograms } from "./own-postgres.js";
+import { noPostgres, postgresPrograms, TestPostgres } from "./own-postgres.js";
 
 const isMissing = postgresPrograms() === undefined;
 if (isMissing) process.stderr.write(`skipped: restarts of workers; ${noPostgres}\n`);
 
 describe.skipIf(isMissing)("a worker with a temporary slot", () => {
-  let postgres: OwnPostgres;
+  let postgres: TestPostgres;
   let node: OneNode;
   let cache: CacheClient;
   let idle: Client;
@@ -20,7 +20,7 @@ describe.skipIf(isMissing)("a worker with a temporary slot", () => {
 
   beforeAll(async () => {
     const settings = { max_slot_wal_keep_size: "-1" };
-    [postgres, node] = await Promise.all([OwnPostgres.start(settings), startOneNode()]);
+    [postgres, node] = await Promise.all([TestPostgres.start(settings), startOneNode()]);
     cache = await connect({ endpoints: [node.address] });
     const policy = { origin: "read_through", write_policy: "write_through" };
     await cache.admin.createNamespace("plans", policy);

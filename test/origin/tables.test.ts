@@ -6,7 +6,7 @@ import { OriginWorker } from "../../src/origin/index.js";
 import { type CacheClient, connect, text } from "../../src/sdk/index.js";
 import { eventually } from "../eventually.js";
 import { type OneNode, startOneNode } from "../server/one-node.js";
-import { noPostgres, OwnPostgres, postgresPrograms } from "./own-postgres.js";
+import { noPostgres, postgresPrograms, TestPostgres } from "./own-postgres.js";
 
 const isMissing = postgresPrograms() === undefined;
 if (isMissing) process.stderr.write(`skipped: schema change tests; ${noPostgres}\n`);
@@ -26,7 +26,7 @@ const setup = `
   CREATE PUBLICATION holdfast FOR ALL TABLES WITH (publish_via_partition_root = true)`;
 
 describe.skipIf(isMissing)("a worker", () => {
-  let postgres: OwnPostgres;
+  let postgres: TestPostgres;
   let node: OneNode;
   let cache: CacheClient;
   let worker: OriginWorker;
@@ -34,7 +34,7 @@ describe.skipIf(isMissing)("a worker", () => {
   beforeAll(async () => {
     // There is no standby, so commits must not wait for one.
     const settings = { synchronous_standby_names: "*", synchronous_commit: "local" };
-    [postgres, node] = await Promise.all([OwnPostgres.start(settings), startOneNode()]);
+    [postgres, node] = await Promise.all([TestPostgres.start(settings), startOneNode()]);
     cache = await connect({ endpoints: [node.address] });
     for (const name of ["changing", "calm"]) {
       await cache.admin.createNamespace(name, { max_bytes: "1mb" });

@@ -18,15 +18,15 @@ import { cachectl, cachectlJson } from "../cli/run-cachectl.js";
 import { eventually } from "../eventually.js";
 import { type OneNode, startOneNode } from "../server/one-node.js";
 import { freePort } from "../support/port-block.js";
-import { noPostgres, OwnPostgres, postgresPrograms } from "./own-postgres.js";
+import { noPostgres, postgresPrograms, TestPostgres } from "./own-postgres.js";
 
 const isMissing = postgresPrograms() === undefined;
 if (isMissing) process.stderr.write(`skipped: write-behind tests; ${noPostgres}\n`);
 
-let postgres: OwnPostgres;
+let postgres: TestPostgres;
 beforeAll(async () => {
   if (isMissing) return;
-  postgres = await OwnPostgres.start();
+  postgres = await TestPostgres.start();
   await postgres.sql(`
     CREATE TABLE counters (id text PRIMARY KEY, n bigint NOT NULL);
     CREATE TABLE carts (id int PRIMARY KEY, owner text NOT NULL CHECK (owner <> ''), items jsonb)`);

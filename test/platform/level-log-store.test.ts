@@ -85,10 +85,12 @@ async function outcomeOf(directory: string): Promise<"refused" | "whole" | "lost
   try {
     const { stored, close } = await openLogStore(directory);
     await close();
-    const whole = stored.entries.every(({ index, bytes }) =>
+    const isIntact = stored.entries.every(({ index, bytes }) =>
       bytes.every((byte, i) => byte === (i * index) % 251),
     );
-    return whole && stored.entries.length === 40 && stored.hardState?.[0] === 40 ? "whole" : "lost";
+    return isIntact && stored.entries.length === 40 && stored.hardState?.[0] === 40
+      ? "whole"
+      : "lost";
   } catch (error) {
     expect(error, String(error)).toMatchObject({ name: "CacheError", code: "CORRUPT" });
     return "refused";

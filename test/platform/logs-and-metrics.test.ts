@@ -3,7 +3,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { metricHelp, plainTotals } from "../../src/platform/metric-help.js";
+import { metricHelp, unlabeledCounters } from "../../src/platform/metric-help.js";
 import { openPinoLogger } from "../../src/platform/pino-logger.js";
 import { PrometheusMetrics } from "../../src/platform/prometheus-metrics.js";
 import { eventually } from "../eventually.js";
@@ -54,7 +54,7 @@ it("initializes unlabelled counters to 0 so that alerts see the first increment"
   const text = await new PrometheusMetrics().text();
   expect(text).toMatch(/^holdfast_log_lines_lost_total 0$/m);
   const counted = sourcesOfMetrics().match(/(?<=count\(")holdfast_\w+(?="(, \w+)?\))/g);
-  expect(plainTotals).toEqual([...new Set(counted)].toSorted());
+  expect(unlabeledCounters).toEqual([...new Set(counted)].toSorted());
 });
 
 it("has help text and a conventional Prometheus name for every metric", () => {

@@ -1,7 +1,7 @@
 // Batching, retries, repeats and rate limits of one purge target, in virtual time.
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from "vitest";
 import { purgeSettings, type TargetOptions } from "../../src/purge/purge-options.js";
-import { everything, PurgeQueue } from "../../src/purge/purge-queue.js";
+import { PurgeQueue, purgeAllKey } from "../../src/purge/purge-queue.js";
 
 const start = Date.UTC(2030, 0, 1);
 beforeEach(() => {
@@ -56,9 +56,9 @@ it("repeats each purge once, counted from its success", async () => {
   const { queue, requests } = queueOf(zone, 5000, [
     { status: 503, headers: { "retry-after": "9" } },
   ]);
-  queue.add([everything]);
+  queue.add([purgeAllKey]);
   await vi.advanceTimersByTimeAsync(14_010);
-  expect(queue.pending()).toEqual([everything]);
+  expect(queue.pending()).toEqual([purgeAllKey]);
   queue.add(["a"]);
   await vi.runAllTimersAsync();
   expect(requests.map((one) => `${one.second} ${one.tags}`)).toEqual([
@@ -92,7 +92,7 @@ it("replaces an overlong queue with a full purge", async () => {
 it("sends Fastly fewer than 1,000 full purges in an hour", async () => {
   const { queue, requests } = queueOf({ fastly: "service" }, 0);
   while (Date.now() < start + 3_600_000) {
-    queue.add([everything]);
+    queue.add([purgeAllKey]);
     await vi.advanceTimersByTimeAsync(3000);
   }
   expect(requests.length).toBeGreaterThan(800);

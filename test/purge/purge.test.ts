@@ -16,7 +16,7 @@ import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import type { PurgeOptions, TargetOptions } from "../../src/purge/purge-options.js";
 import { PurgeWorker } from "../../src/purge/purge-worker.js";
-import { type CacheClient, connect, tagHeaders, } from "../../src/sdk/index.js";
+import { type CacheClient, connect, tagHeaders } from "../../src/sdk/index.js";
 import { build } from "../built-programs.js";
 import { eventually } from "../eventually.js";
 import { type RedisNode, startRedisNode } from "../redis/redis-node.js";
@@ -193,12 +193,12 @@ type ApiRequest = { readonly path: string; readonly headers: object; readonly bo
 
 /** A mock of a documented API. It first responds with each of `refusals`. */
 async function mock(refusals: { status: number; headers?: Record<string, string> }[] = []) {
-  const asked: ApiRequest[] = [];
+  const requests: ApiRequest[] = [];
   const server = createServer(async (request, response) => {
     let body = "";
     for await (const part of request) body += part;
     const { url = "", headers } = request;
-    asked.push({ path: url, headers, body: body === "" ? undefined : JSON.parse(body) });
+    requests.push({ path: url, headers, body: body === "" ? undefined : JSON.parse(body) });
     const refusal = refusals.shift();
     response.writeHead(refusal?.status ?? 200, refusal?.headers);
     response.end(refusal === undefined ? '{"status":"ok","success":true}' : "busy");
@@ -207,7 +207,7 @@ async function mock(refusals: { status: number; headers?: Record<string, string>
   await new Promise<void>((resolve) => server.listen(port, "127.0.0.1", resolve));
   return {
     api: `http://127.0.0.1:${port}`,
-    asked,
+    requests,
     [Symbol.dispose]: () => {
       server.closeAllConnections();
       server.close();
@@ -221,20 +221,20 @@ describe("content delivery networks", () => {
 
   it("purges Fastly in batches of 256 keys and retries on rejection", async () => {
     using fastly = await mock([{ status: 200 }, { status: 429, headers: { "retry-after": "0" } }]);
-    const { api, asked } = fastly;
+    const { api, requests } = fastly;
     const state = join(folder, "fastly.json");
     const target = { fastly: "SERVICE", token: "secret", api, soft: true };
     const { lines, worker } = await follow(target, { state });
     await eventually(() => expect(lines).toContain("purged all"));
-    expect(asked[0]).toMatchObject({
+    expect(requests[0]).toMatchObject({
       path: "/service/SERVICE/purge_all",
       headers: { "fastly-key": "secret" },
     });
     await cache.namespace("default").invalidateTags(many, withRetries);
-    const batches = asked.slice(1).map(({ body }) => body as { surrogate_keys: string[] });
+    const batches = requests.slice(1).map(({ body }) => body as { surrogate_keys: string[] });
     for (const { surrogate_keys: keys } of batches) expect(keys.length).toBeLessThanOrEqual(256);
     expect(new Set(batches.flatMap((one) => one.surrogate_keys))).toEqual(new Set(many));
-    expect(asked[1]).toMatchObject({
+    expect(requests[1]).toMatchObject({
       path: "/service/SERVICE/purge",
       headers: { "fastly-soft-purge": "1" },
     });
@@ -293,24 +293,24 @@ describe("content delivery networks", () => {
     expect(lines.join()).not.toContain("namespaces is not set");
     await worker.close();
     workers.length = 0;
-    expect(failing.asked).toHaveLength(1);
+    expect(failing.requests).toHaveLength(1);
     await follow({}, options);
-    await eventually(() => expect(failing.asked[1]?.path).toBe("/service/0/purge_all"));
+    await eventually(() => expect(failing.requests[1]?.path).toBe("/service/0/purge_all"));
   });
 
   it("purges Cloudflare in batches of 100 tags", async () => {
     using cloudflare = await mock();
-    const { api, asked } = cloudflare;
+    const { api, requests } = cloudflare;
     const target = { cloudflare: "ZONE", token: "secret", api, per_second: 100 };
     const { lines } = await follow(target);
     await eventually(() => expect(lines).toContain("purged all"));
-    expect(asked[0]).toMatchObject({
+    expect(requests[0]).toMatchObject({
       path: "/zones/ZONE/purge_cache",
       headers: { authorization: "Bearer secret" },
       body: { purge_everything: true },
     });
     await cache.namespace("default").invalidateTags(many, withRetries);
-    const batches = asked.slice(1).map(({ body }) => (body as { tags: string[] }).tags);
+    const batches = requests.slice(1).map(({ body }) => (body as { tags: string[] }).tags);
     for (const tags of batches) expect(tags.length).toBeLessThanOrEqual(100);
     expect(new Set(batches.flat())).toEqual(new Set(many));
   });

@@ -7,9 +7,9 @@ import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 export class Balancer implements AsyncDisposable {
   /** The loopback ports of the backends. */
   ports: readonly number[];
-  readonly #server = createServer({ noDelay: true }, (client) => void this.#join(client));
+  readonly #server = createServer({ noDelay: true }, (client) => void this.#forward(client));
   readonly #clients = new Set<Socket>();
-  #turn = 0;
+  #next = 0;
 
   private constructor(ports: readonly number[]) {
     this.ports = ports;
@@ -25,10 +25,10 @@ export class Balancer implements AsyncDisposable {
     return (this.#server.address() as AddressInfo).port;
   }
 
-  async #join(client: Socket): Promise<void> {
+  async #forward(client: Socket): Promise<void> {
     this.#clients.add(client);
     client.on("error", () => undefined).once("close", () => this.#clients.delete(client));
-    const first = this.#turn++ % this.ports.length;
+    const first = this.#next++ % this.ports.length;
     for (const port of [...this.ports.slice(first), ...this.ports.slice(0, first)]) {
       const node = connect({ host: "127.0.0.1", port, noDelay: true });
       try {

@@ -21,7 +21,7 @@ function optionsOf(job: number) {
 }
 
 /** Retries an idempotent action, since a busy machine can have unplanned failovers. */
-function persistently<T>(act: () => Promise<T>): Promise<T> {
+function withRetries<T>(act: () => Promise<T>): Promise<T> {
   return act().catch(act).catch(act);
 }
 
@@ -32,7 +32,7 @@ function reasonsOf(jobs: readonly { readonly failedReason?: string | undefined }
     .filter((reason) => !/^(CLUSTERDOWN|INDETERMINATE|TIMEOUT|TRYAGAIN) /.test(reason));
 }
 
-function failAtFirst({ job }: Task, attemptsMade: number): void {
+function failFirstAttempt({ job }: Task, attemptsMade: number): void {
   if ("attempts" in optionsOf(job) && attemptsMade === 0) throw new Error("the first try fails");
 }
 
@@ -57,7 +57,7 @@ export const bullmq: Program = {
         if (task.name === "parent") {
           const children = Object.keys(await task.getChildrenValues());
           if (children.length !== 2) wrongFlows.push(task.data.job);
-        } else failAtFirst(task.data, task.attemptsMade);
+        } else failFirstAttempt(task.data, task.attemptsMade);
         reports.done(task.data.job);
         return 0;
       },
@@ -67,7 +67,7 @@ export const bullmq: Program = {
     for (const part of parts as readonly NodeJS.EventEmitter[]) {
       part.on("error", (error: Error) => reports.error(error.message));
     }
-    await persistently(() => {
+    await withRetries(() => {
       return queue.upsertJobScheduler("clock", { every: repeatMs }, { name: "repeated" });
     });
     return {
@@ -108,11 +108,11 @@ export const bull: Program = {
     void queue.process("*", concurrency, async (task) => {
       if (task.name === "repeated") repeats++;
       else {
-        failAtFirst(task.data, task.attemptsMade);
+        failFirstAttempt(task.data, task.attemptsMade);
         reports.done(task.data.job);
       }
     });
-    await persistently(() => queue.add("repeated", { job: 0 }, { repeat: { every: repeatMs } }));
+    await withRetries(() => queue.add("repeated", { job: 0 }, { repeat: { every: repeatMs } }));
     return {
       async add(job) {
         await queue.addBulk([{ name: "plain", data: { job }, opts: optionsOf(job) }]);

@@ -56,7 +56,7 @@ export async function crashTrial(
       await until(`jobs are added in round ${round}`, () => acknowledged.size >= goal);
       if (round === rounds) break;
       // Every other crash hits a cluster that is still rebuilding its replicas.
-      if (round % 2 === 0) await cluster.untilWhole();
+      if (round % 2 === 0) await cluster.untilHealthy();
       const programs = nodes.map((node) => cluster.program(node));
       for (const program of programs) program.kill();
       await Promise.all(programs.map((program) => program.ended()));

@@ -4,7 +4,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import type { Program, RedisAddress, RunningProgram } from "./program.js";
 
 /** The outcomes of the jobs of one stage. */
-export type Account = {
+export type StageStats = {
   added: number;
   /** Jobs whose submission had an unknown outcome. */
   unsure: number;
@@ -15,48 +15,48 @@ export type Account = {
   readonly errors: string[];
 };
 
-function emptyAccount(): Account {
+function emptyStats(): StageStats {
   return { added: 0, unsure: 0, repeated: 0, open: new Set(), errors: [] };
 }
 
 export class JobLedger implements AsyncDisposable {
   readonly program: Program;
-  #account = emptyAccount();
+  #stats = emptyStats();
   /** Indexed by job number. */
-  readonly #jobs: { readonly account: Account; isDone: boolean }[] = [];
+  readonly #jobs: { readonly stats: StageStats; isDone: boolean }[] = [];
   readonly #running: Promise<RunningProgram>;
 
   constructor(program: Program, address: RedisAddress) {
     this.program = program;
     this.#running = program.start(address, {
       done: (job) => this.#done(job),
-      error: (text) => this.#account.errors.push(text),
+      error: (text) => this.#stats.errors.push(text),
     });
   }
 
   /** Starts a new stage. Each job counts towards the stage in which it was added. */
-  beginStage(): Account {
-    this.#account = emptyAccount();
-    return this.#account;
+  beginStage(): StageStats {
+    this.#stats = emptyStats();
+    return this.#stats;
   }
 
-  /** Adds jobs sequentially while `goesOn` returns true. */
-  async produce(pauseMs: number, goesOn: () => boolean): Promise<void> {
+  /** Adds jobs sequentially while `isActive` returns true. */
+  async produce(pauseMs: number, isActive: () => boolean): Promise<void> {
     const running = await this.#running;
-    const account = this.#account;
-    while (goesOn()) {
-      const entry = { account, isDone: false };
+    const stats = this.#stats;
+    while (isActive()) {
+      const entry = { stats, isDone: false };
       const job = this.#jobs.push(entry) - 1;
       try {
         await running.add(job);
-        account.added++;
-        if (!entry.isDone) account.open.add(job);
+        stats.added++;
+        if (!entry.isDone) stats.open.add(job);
       } catch (error) {
-        account.unsure++;
-        account.errors.push(String(error));
+        stats.unsure++;
+        stats.errors.push(String(error));
       }
       // Slow down on a busy machine.
-      await delay(pauseMs * 2 ** Math.min(account.open.size, 7));
+      await delay(pauseMs * 2 ** Math.min(stats.open.size, 7));
     }
   }
 
@@ -68,9 +68,9 @@ export class JobLedger implements AsyncDisposable {
   #done(job: number): void {
     const entry = this.#jobs[job];
     if (entry === undefined) throw new Error(`${this.program.name} ran unknown job ${job}`);
-    if (entry.isDone) entry.account.repeated++;
+    if (entry.isDone) entry.stats.repeated++;
     entry.isDone = true;
-    entry.account.open.delete(job);
+    entry.stats.open.delete(job);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

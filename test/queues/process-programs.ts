@@ -30,26 +30,26 @@ function processProgram({ needs, worker, producer, ...described }: Processes): P
       const env = { ...process.env, REDIS_URL: url, PYTHONDONTWRITEBYTECODE: "1" };
       const adding = new Map<number, (isAdded: boolean) => void>();
       const receive = (line: string): void => {
-        const [, arg, job] = /^(done|added|unsure) (\d+)$/.exec(line) ?? [];
-        if (arg === "done") reports.done(Number(job));
-        else if (arg !== undefined) adding.get(Number(job))?.(arg === "added");
+        const [, event, job] = /^(done|added|unsure) (\d+)$/.exec(line) ?? [];
+        if (event === "done") reports.done(Number(job));
+        else if (event !== undefined) adding.get(Number(job))?.(event === "added");
         else if (/^\S.*error/i.test(line)) reports.error(line);
       };
-      let isEnding = false;
+      let isStopping = false;
       const launch = ([program, ...args]: CommandLine): ChildProcessWithoutNullStreams => {
         const child = spawn(program, args, { cwd: folder, env, detached: true });
         // A worker's child processes would outlive it, so kill the whole process group.
-        const endGroup = (): void => {
-          process.off("exit", endGroup);
+        const killGroup = (): void => {
+          process.off("exit", killGroup);
           try {
             if (child.pid !== undefined) process.kill(-child.pid, "SIGKILL");
           } catch {
             // All have already exited.
           }
         };
-        process.on("exit", endGroup);
+        process.on("exit", killGroup);
         child.stdin.on("error", (error) => reports.error(error.message));
-        child.once("exit", endGroup);
+        child.once("exit", killGroup);
         for (const input of [child.stdout, child.stderr])
           createInterface({ input }).on("line", receive);
         return child;
@@ -57,7 +57,7 @@ function processProgram({ needs, worker, producer, ...described }: Processes): P
       // RQ's worker can exit when its connection drops, and expects a supervisor.
       const supervised = (): ChildProcessWithoutNullStreams =>
         launch(worker).once("exit", () => {
-          if (isEnding) return;
+          if (isStopping) return;
           reports.error("the worker has ended, and was started again");
           children.worker = supervised();
         });
@@ -69,7 +69,7 @@ function processProgram({ needs, worker, producer, ...described }: Processes): P
             children.producer.stdin.write(`${job}\n`);
           }),
         async [Symbol.asyncDispose]() {
-          isEnding = true;
+          isStopping = true;
           const running = Object.values(children).filter((child) => child.exitCode === null);
           for (const child of running) child.kill("SIGKILL");
           await Promise.all(running.map((child) => once(child, "exit")));

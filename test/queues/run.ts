@@ -6,29 +6,29 @@ import { namespaceId } from "../../src/model/ids.js";
 import { homeSlotOf } from "../../src/model/one-slot.js";
 import { until } from "../eventually.js";
 import { BenchCluster } from "../support/cluster.js";
-import { type BenchOptions, type BenchResult, runBench, say } from "../support/command-line.js";
+import { type BenchOptions, type BenchResult, log, runBench } from "../support/command-line.js";
 import { allPrograms, createQueueDatabase, queueDatabase } from "./all-programs.js";
 import { Balancer } from "./balancer.js";
-import { type Account, JobLedger } from "./job-ledger.js";
+import { JobLedger, type StageStats } from "./job-ledger.js";
 import type { Program } from "./program.js";
 
 const nodes = ["n1", "n2", "n3"];
 const pauseMs = 150;
 /** How long a killed node stays down, and how long the load continues after a stage. */
-const calmMs = 2000;
+const settleMs = 2000;
 /** Pending jobs count as lost after this long without progress. */
 const timeoutMs = 45_000;
 
 type Stage = {
   readonly name: string;
   /** How often it drops the programs' connections. */
-  readonly cuts: number;
+  readonly disconnects: number;
   /** Whether nodes shut down gracefully instead of being killed. */
   readonly isPlanned?: boolean;
   readonly run: () => Promise<unknown>;
 };
 
-type Row = { readonly stage: Stage; readonly program: Program; readonly account: Account };
+type Row = { readonly stage: Stage; readonly program: Program; readonly account: StageStats };
 
 const flagOf = ({ name }: Program): string => name.toLowerCase().replace(/^socket\.io, /, "");
 
@@ -48,23 +48,23 @@ async function check({ basePort, only }: BenchOptions): Promise<BenchResult> {
     const program = cluster.program(node);
     program[how]();
     await program.ended();
-    if (how === "kill") await delay(calmMs);
+    if (how === "kill") await delay(settleMs);
     program.start();
-    await cluster.untilWhole();
+    await cluster.untilHealthy();
   };
   const restartAll = async (how: "kill" | "terminate"): Promise<void> => {
     balancer.ports = nodes.map(portOf);
     for (const node of nodes) await restart(node, how);
   };
   const stages: Stage[] = [
-    { name: "kill -9 of the primary", cuts: 0, run: () => restart(primary, "kill") },
+    { name: "kill -9 of the primary", disconnects: 0, run: () => restart(primary, "kill") },
     {
       name: "rolling restart",
-      cuts: nodes.length,
+      disconnects: nodes.length,
       isPlanned: true,
       run: () => restartAll("terminate"),
     },
-    { name: "kill -9 of each node", cuts: nodes.length, run: () => restartAll("kill") },
+    { name: "kill -9 of each node", disconnects: nodes.length, run: () => restartAll("kill") },
   ];
   const rows: Row[] = [];
   try {
@@ -89,7 +89,7 @@ async function primaryOf({ client }: BenchCluster): Promise<string> {
 }
 
 async function runStage(stage: Stage, ledgers: readonly JobLedger[]): Promise<Row[]> {
-  say(stage.name);
+  log(stage.name);
   const rows = ledgers.map((one) => ({ stage, program: one.program, account: one.beginStage() }));
   let isOver = false;
   const producing = ledgers.map((ledger) => ledger.produce(pauseMs, () => !isOver));
@@ -97,7 +97,7 @@ async function runStage(stage: Stage, ledgers: readonly JobLedger[]): Promise<Ro
     await until(`${program.name} does jobs`, () => account.added - account.open.size >= 2);
   }
   await stage.run();
-  await delay(calmMs);
+  await delay(settleMs);
   isOver = true;
   await Promise.all(producing);
   const open = (): number => rows.reduce((sum, { account }) => sum + account.open.size, 0);
@@ -106,19 +106,19 @@ async function runStage(stage: Stage, ledgers: readonly JobLedger[]): Promise<Ro
     if (performance.now() - since > timeoutMs) break;
   }
   for (const row of rows) {
-    for (const error of new Set(row.account.errors)) say(`  ${row.program.name}: ${error}`);
-    say(lineOf(row));
+    for (const error of new Set(row.account.errors)) log(`  ${row.program.name}: ${error}`);
+    log(lineOf(row));
   }
   return rows;
 }
 
-function isBroken({ stage: { cuts, isPlanned }, program, account }: Row): boolean {
+function isBroken({ stage: { disconnects, isPlanned }, program, account }: Row): boolean {
   // The server has rejected a command that Redis would accept.
   if (account.errors.some((text) => /\b(ERR|WRONGTYPE|CROSSSLOT) /.test(text))) return true;
-  if (account.repeated > cuts * program.perCut.repeated) return true;
-  if (cuts > 0 && program.isSubscriber === true) return false;
+  if (account.repeated > disconnects * program.perCut.repeated) return true;
+  if (disconnects > 0 && program.isSubscriber === true) return false;
   if (isPlanned === true && program.bearsRestarts === true) return account.open.size > 0;
-  return account.open.size > cuts * program.perCut.lost;
+  return account.open.size > disconnects * program.perCut.lost;
 }
 
 function recordOf({ stage, program, account }: Row) {
@@ -134,5 +134,5 @@ function lineOf(row: Row): string {
 }
 
 // Socket.IO does not await what it publishes. Such a message then counts as lost.
-process.on("unhandledRejection", (error) => say(`unhandled: ${String(error)}`));
+process.on("unhandledRejection", (error) => log(`unhandled: ${String(error)}`));
 runBench("check:queues", check, allPrograms.map(flagOf));

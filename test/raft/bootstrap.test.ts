@@ -26,7 +26,7 @@ type Disk = {
   /** The group that this node started. */
   begun: readonly GroupMember[] | undefined;
 };
-type Process = { readonly founding: ClusterBootstrap; began: readonly GroupMember[] | undefined };
+type Process = { readonly bootstrap: ClusterBootstrap; began: readonly GroupMember[] | undefined };
 
 /** Initial voters under seeded faults: lost disks, crashes, and delayed or lost responses. */
 class World {
@@ -37,11 +37,11 @@ class World {
     to: NodeId;
     by: Process;
     from: NodeId;
-    word: BootstrapStatus;
-    knew: readonly GroupMember[];
+    status: BootstrapStatus;
+    known: readonly GroupMember[];
   }[] = [];
   /** The bootstrapped groups, keyed by their voters. */
-  readonly founded = new Map<string, readonly GroupMember[]>();
+  readonly groups = new Map<string, readonly GroupMember[]>();
   readonly #everAgreed = new Set<string>();
   #stores = 0;
 
@@ -64,16 +64,16 @@ class World {
     const process = this.#processes.get(id) ?? this.#start(id);
     const other = random.pick(names.filter((name) => name !== id));
     const status = this.#statusOf(other);
-    this.#processes.get(other)?.founding.onRequest(id, process.founding.request);
-    if (status === undefined) process.founding.onTimeout(other);
+    this.#processes.get(other)?.bootstrap.onRequest(id, process.bootstrap.request);
+    if (status === undefined) process.bootstrap.onTimeout(other);
     else if (!random.chance(chances.loss)) {
-      const { members: knew } = process.founding;
-      this.#responses.push({ to: id, by: process, from: other, word: status, knew });
+      const { members: known } = process.bootstrap;
+      this.#responses.push({ to: id, by: process, from: other, status, known });
     }
     const [late] = this.#responses.splice(random.between(0, this.#responses.length), 1);
     // A response is delivered only to the process that sent the request.
     if (late !== undefined && this.#processes.get(late.to) === late.by) {
-      late.by.founding.receive(late.from, late.word, late.knew);
+      late.by.bootstrap.receive(late.from, late.status, late.known);
     }
     this.#act(id, process, random.chance(chances.crash));
   }
@@ -97,7 +97,7 @@ class World {
   #start(id: NodeId): Process {
     const { self, promise, begun: began } = this.#disk(id);
     const process = {
-      founding: new ClusterBootstrap(self, names, { ...promise, addresses }),
+      bootstrap: new ClusterBootstrap(self, names, { ...promise, addresses }),
       began,
     };
     this.#processes.set(id, process);
@@ -112,7 +112,7 @@ class World {
 
   #statusOf(id: NodeId): BootstrapStatus | undefined {
     const process = this.#processes.get(id);
-    if (process?.began === undefined) return process?.founding.status;
+    if (process?.began === undefined) return process?.bootstrap.status;
     const { began: voters } = process;
     const participants = this.#survivors(voters).filter(
       (one) => this.#disk(one.id).begun !== undefined,
@@ -122,28 +122,28 @@ class World {
     return { kind: "cluster", id: "ours", voters, address: "here:1" };
   }
 
-  #act(id: NodeId, process: Process, diesMeanwhile: boolean): void {
+  #act(id: NodeId, process: Process, crashes: boolean): void {
     if (process.began !== undefined || this.#processes.get(id) !== process) return;
-    const step = process.founding.next();
+    const step = process.bootstrap.next();
     const disk = this.#disk(id);
     if (step === undefined) return;
     if (step.kind === "refuse") throw new Error(step.reason);
     if (step.kind === "agree") {
-      disk.promise = { agreed: step.voters, gone: process.founding.gone };
+      disk.promise = { agreed: step.voters, gone: process.bootstrap.gone };
       this.#everAgreed.add(textOf([disk.self]) + textOf(step.voters));
-      if (diesMeanwhile) this.#processes.delete(id);
-      else process.founding.agreed(step.voters);
+      if (crashes) this.#processes.delete(id);
+      else process.bootstrap.agreed(step.voters);
       return;
     }
     if (step.kind === "give-up") {
       disk.promise = step;
-      if (diesMeanwhile) this.#processes.delete(id);
-      else process.founding.onPromised(step);
+      if (crashes) this.#processes.delete(id);
+      else process.bootstrap.onPromised(step);
       return;
     }
-    disk.begun = this.founded.get(textOf(step.voters)) ?? step.voters;
+    disk.begun = this.groups.get(textOf(step.voters)) ?? step.voters;
     if (step.kind === "begin") this.#onBootstrap(disk.begun);
-    if (diesMeanwhile) this.#processes.delete(id);
+    if (crashes) this.#processes.delete(id);
     else process.began = step.voters;
   }
 
@@ -153,12 +153,12 @@ class World {
       const hasAgreed = this.#everAgreed.has(textOf([one]) + textOf(voters));
       expect(hasAgreed, `${textOf([one])} agreed to ${textOf(voters)}`).toBe(true);
     }
-    for (const [text, earlier] of this.founded) {
+    for (const [text, earlier] of this.groups) {
       if (text === textOf(voters)) continue;
       const left = this.#survivors(earlier).filter((one) => this.#disk(one.id).begun === earlier);
       expect(left, `disks of ${text} while ${textOf(voters)} begins`).toEqual([]);
     }
-    this.founded.set(textOf(voters), voters);
+    this.groups.set(textOf(voters), voters);
   }
 }
 
@@ -168,7 +168,7 @@ describe("R10", () => {
     for (let seed = 1; seed <= 600; seed++) {
       const world = new World(seed);
       for (let i = 0; i < 150; i++) world.step({ crash: 0.05, disk: 0.02, loss: 0.2 });
-      bootstraps += world.founded.size;
+      bootstraps += world.groups.size;
     }
     expect(bootstraps).toBeGreaterThan(300);
   });
@@ -178,7 +178,7 @@ describe("R10", () => {
       const world = new World(seed);
       for (let i = 0; i < 60; i++) world.step({ crash: 0.2, disk: 0, loss: 0.5 });
       for (let i = 0; i < 200; i++) world.step({ crash: 0, disk: 0, loss: 0 });
-      expect(world.founded.size, `seed ${seed}`).toBe(1);
+      expect(world.groups.size, `seed ${seed}`).toBe(1);
       expect(new Set(world.begun().map((voters) => textOf(voters ?? []))).size).toBe(1);
     }
   });

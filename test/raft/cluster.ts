@@ -32,7 +32,7 @@ export class Cluster {
   lost: (message: RaftMessage) => boolean = () => false;
   /** Called for every message at delivery, including dropped ones. */
   watch: (message: RaftMessage, lost: boolean) => void = () => undefined;
-  readonly #cut = new Set<string>();
+  readonly #isolated = new Set<string>();
 
   constructor(options: ClusterOptions = {}) {
     this.options = options;
@@ -79,13 +79,13 @@ export class Cluster {
     return best;
   }
 
-  cut(...names: string[]): void {
-    for (const name of names) this.#cut.add(name);
+  isolate(...names: string[]): void {
+    for (const name of names) this.#isolated.add(name);
   }
 
   heal(...names: string[]): void {
-    if (names.length === 0) this.#cut.clear();
-    for (const name of names) this.#cut.delete(name);
+    if (names.length === 0) this.#isolated.clear();
+    for (const name of names) this.#isolated.delete(name);
   }
 
   crash(name: string): void {
@@ -135,7 +135,7 @@ export class Cluster {
   }
 
   isLost(message: RaftMessage): boolean {
-    if (this.#cut.has(message.from) || this.#cut.has(message.to)) return true;
+    if (this.#isolated.has(message.from) || this.#isolated.has(message.to)) return true;
     return this.nodes.get(message.to)?.isUp !== true || this.lost(message);
   }
 
@@ -169,8 +169,8 @@ export class Cluster {
     }
   }
 
-  propose(name: string, ...words: string[]) {
-    return this.raft(name).propose(words.map(utf8), this.now);
+  propose(name: string, ...commands: string[]) {
+    return this.raft(name).propose(commands.map(utf8), this.now);
   }
 
   #up(): SimNode[] {

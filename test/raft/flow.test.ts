@@ -102,7 +102,7 @@ describe("caps", () => {
   it("a snapshot to a paused follower has at most four chunks in flight", () => {
     const cluster = new Cluster({ config: { snapshotChunkBytes: 100 } });
     cluster.elect("n1");
-    cluster.cut("n3");
+    cluster.isolate("n3");
     for (let i = 0; i < 50; i++) cluster.propose("n1", "x".repeat(100));
     cluster.run();
     cluster.node("n1").compact();
@@ -185,7 +185,7 @@ describe("caps", () => {
   it("reports a role change before entries committed under it", () => {
     const node = new SingleNode({ log: [1] });
     node.node.takes = [];
-    node.hand("n2", 2, append([1, 1], [], 1));
+    node.deliver("n2", 2, append([1, 1], [], 1));
     expect(node.status.commitIndex).toBe(1);
     node.node.begin();
     node.node.persist();
@@ -204,7 +204,7 @@ describe("caps", () => {
     node.raft.propose([utf8("second")], node.now);
     node.node.begin();
     expect(node.node.outstanding?.entries).toHaveLength(1);
-    node.hand("n2", node.status.term, { kind: "appendAccepted", matchIndex: logIndex(2) });
+    node.deliver("n2", node.status.term, { kind: "appendAccepted", matchIndex: logIndex(2) });
     node.node.begin();
     expect(node.node.outstanding?.entries).toHaveLength(1);
     expect(node.node.words).toEqual(["first"]);
@@ -242,7 +242,7 @@ describe("recovery of a stream", () => {
   it("a snapshot that becomes outdated in transit is followed by another", () => {
     const cluster = new Cluster({ config: { snapshotChunkBytes: 5, maxInflightChunks: 1 } });
     cluster.elect("n1");
-    cluster.cut("n3");
+    cluster.isolate("n3");
     cluster.propose("n1", "first", "second");
     cluster.run();
     cluster.node("n1").compact();

@@ -67,10 +67,10 @@ describe("heartbeats", () => {
   it("slow down while all followers are caught up and responding", () => {
     const node = new SingleNode();
     node.lead();
-    const whole = { kind: "appendAccepted", matchIndex: logIndex(1) } as const;
-    node.receive("n2", 1, whole);
+    const caughtUp = { kind: "appendAccepted", matchIndex: logIndex(1) } as const;
+    node.receive("n2", 1, caughtUp);
     expect(heartbeatCount(node.pass(300)), "n3 lacks an entry").toBe(2 * 4);
-    node.receive("n3", 1, whole);
+    node.receive("n3", 1, caughtUp);
     const kinds: string[] = [];
     for (let passed = 0; passed < 600; passed += 25) {
       for (const from of ["n2", "n3"]) node.receive(from, 1, reply);
@@ -87,8 +87,8 @@ describe("heartbeats", () => {
     const node = new SingleNode();
     node.raft.retime(idleTimingFor(1000, false));
     node.lead();
-    const whole = { kind: "appendAccepted", matchIndex: logIndex(1) } as const;
-    for (const from of ["n2", "n3"]) node.receive(from, 1, whole);
+    const caughtUp = { kind: "appendAccepted", matchIndex: logIndex(1) } as const;
+    for (const from of ["n2", "n3"]) node.receive(from, 1, caughtUp);
     const heartbeatsIn600Ms = (responders: readonly string[]): number => {
       let count = 0;
       for (let passed = 0; passed < 600; passed += 25) {
@@ -217,7 +217,7 @@ describe("leadership transfer", () => {
   it("blocks proposals, and is aborted after the maximum election timeout", () => {
     const cluster = new Cluster();
     cluster.elect("n1");
-    cluster.cut("n2");
+    cluster.isolate("n2");
     cluster.raft("n1").transferLeadership(nodeId("n2"), cluster.now);
     cluster.run();
     expect(cluster.propose("n1", "a")).toEqual({ ok: false, reason: "TRANSFERRING" });

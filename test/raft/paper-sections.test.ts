@@ -124,7 +124,7 @@ describe("§5.3 Log replication", () => {
   it("catches a follower up after a long partition", () => {
     const cluster = new Cluster();
     cluster.elect("n1");
-    cluster.cut("n3");
+    cluster.isolate("n3");
     for (let i = 0; i < 50; i++) cluster.propose("n1", `w${i}`);
     cluster.pass(5000, ["n1", "n2"]);
     cluster.heal("n3");
@@ -180,7 +180,7 @@ describe("§5.3 Log replication", () => {
   it("repairs 50 conflicting entries of one term with at most two rejections", () => {
     const long = Array.from({ length: 50 }, () => 2);
     const cluster = groupWithLogs({ n1: [1, 1, 3], n2: [1, 1, 3], n3: [1, 1, ...long] }, 3);
-    cluster.cut("n3");
+    cluster.isolate("n3");
     cluster.elect("n1");
     cluster.heal();
     let rejected = 0;

@@ -45,7 +45,7 @@ describe("Figure 2, State", () => {
 
   it("a vote response is held back until the vote is synced", () => {
     const node = follower();
-    node.hand("n2", 3, vote([0, 0]));
+    node.deliver("n2", 3, vote([0, 0]));
     expect(only(node.node.begin(), "voteReply")).toEqual([]);
     expect(node.node.outstanding?.hardState).toMatchObject({ term: 3, votedFor: "n2" });
     node.node.persist();

@@ -24,7 +24,7 @@ it("keeps I1–I3, I5 and every committed entry under random faults", () => {
   const total = { crashes: 0, reads: 0, words: 0, installs: 0, voterChanges: 0 };
   for (let seed = 1; seed <= seeds; seed++) {
     const world = run(seed);
-    const commands = world.committedWords();
+    const commands = world.committedCommands();
     const leaders = world.nodes.filter((node) => node.raft.status().role === "leader");
     expect(leaders, `seed ${seed}`).toHaveLength(1);
     const membership = leaders[0]?.raft.status().membership;

@@ -45,10 +45,10 @@ export class RandomWorld {
   network: RaftMessage[] = [];
   /** Per node: whether its outstanding batch is written. */
   readonly #persisted = new Set<SimNode>();
-  readonly #cut = new Set<string>();
+  readonly #isolated = new Set<string>();
   readonly #reads = new Map<number, Read>();
   readonly #readsSeen = new Map<string, number>();
-  #words = 0;
+  #proposed = 0;
   #tokens = 0;
   /** Event counts, to check that a run exercised enough. */
   readonly count = { crashes: 0, reads: 0, installs: 0, leaders: 0, refused: 0, voterChanges: 0 };
@@ -84,20 +84,20 @@ export class RandomWorld {
     const node = random.pick(this.nodes);
     const chance = random.float();
     if (random.chance(faults.crash)) this.#crash(this.#victim());
-    else if (random.chance(faults.cut)) this.#cut.add(this.#victim().id);
-    else if (random.chance(faults.heal)) this.#cut.clear();
+    else if (random.chance(faults.cut)) this.#isolated.add(this.#victim().id);
+    else if (random.chance(faults.heal)) this.#isolated.clear();
     else if (chance < 0.45) this.#deliver();
     else if (chance < 0.76) this.#work(node);
     else if (chance < 0.9) this.#tick(node);
-    else if (chance < 0.98) this.#ask(random.chance(0.7) ? this.#victim() : node);
+    else if (chance < 0.98) this.#request(random.chance(0.7) ? this.#victim() : node);
     else if (chance < 0.995) this.#restart(node);
     else if (node.isUp) node.compact(random.between(0, 4));
-    this.#look(node);
+    this.#check(node);
   }
 
   /** Heals everything and advances time until the group is idle. */
   heal(ms: number): void {
-    this.#cut.clear();
+    this.#isolated.clear();
     for (const node of this.nodes) if (!node.isUp) this.#restart(node);
     const end = after(this.now, ms);
     while (this.now < end) {
@@ -115,7 +115,7 @@ export class RandomWorld {
   }
 
   /** All committed commands, in order. */
-  committedWords(): string[] {
+  committedCommands(): string[] {
     const commands = this.checker.committed.filter(({ kind }) => kind === "command");
     return commands.map(({ data }) => fromUtf8(data));
   }
@@ -137,7 +137,7 @@ export class RandomWorld {
   #settle(node: SimNode): void {
     do {
       this.#effect(node);
-      this.#look(node);
+      this.#check(node);
     } while (node.isUp && node.outstanding !== undefined);
   }
 
@@ -170,11 +170,11 @@ export class RandomWorld {
   }
 
   #receive(message: RaftMessage): void {
-    if (this.#cut.has(message.from) || this.#cut.has(message.to)) return;
+    if (this.#isolated.has(message.from) || this.#isolated.has(message.to)) return;
     const node = this.nodes.find(({ id }) => id === message.to);
     if (node?.isUp !== true) return;
     node.raft.step(decodeMessage(encodeMessage(message)), this.now);
-    this.#look(node);
+    this.#check(node);
   }
 
   #tick(node: SimNode): void {
@@ -185,14 +185,14 @@ export class RandomWorld {
     if (node.isUp) node.raft.tick(this.now);
   }
 
-  #ask(node: SimNode): void {
+  #request(node: SimNode): void {
     if (!node.isUp) return;
     const { random } = this;
     const chance = random.float();
     if (chance < 0.6) {
       const count = random.between(1, 5);
-      const words = Array.from({ length: count }, () => `w${this.#words++}`);
-      if (!node.raft.propose(words.map(utf8), this.now).ok) this.count.refused++;
+      const commands = Array.from({ length: count }, () => `w${this.#proposed++}`);
+      if (!node.raft.propose(commands.map(utf8), this.now).ok) this.count.refused++;
     } else if (chance < 0.9) {
       const floor = this.checker.committed.length;
       const token = this.#tokens++;
@@ -206,8 +206,8 @@ export class RandomWorld {
       // Never n8, which may be bound to a store that does not exist.
       const chosen = this.nodes.filter(({ id }) => id !== "n8" && random.chance(0.6));
       const voters = chosen.map(({ id }) => nodeId(id));
-      const begun = node.raft.proposeMembership({ kind: "changeVoters", voters }, this.now);
-      if (begun.ok) this.count.voterChanges++;
+      const result = node.raft.proposeMembership({ kind: "changeVoters", voters }, this.now);
+      if (result.ok) this.count.voterChanges++;
     } else {
       const id = nodeId("n8");
       const added = member("n8", `s8-${random.between(0, 3)}`);
@@ -232,7 +232,7 @@ export class RandomWorld {
     this.checker.restarted(node.id);
   }
 
-  #look(node: SimNode): void {
+  #check(node: SimNode): void {
     if (!node.isUp) return;
     this.checker.check(node.id, node.raft);
     const seen = this.#readsSeen.get(node.id) ?? 0;
@@ -241,13 +241,13 @@ export class RandomWorld {
   }
 
   #checkRead(node: SimNode, read: SimNode["reads"][number]): void {
-    const asked = this.#reads.get(read.token);
-    if (asked?.node !== node.id) throw new Error(`read ${read.token} is unknown to ${node.id}`);
+    const request = this.#reads.get(read.token);
+    if (request?.node !== node.id) throw new Error(`read ${read.token} is unknown to ${node.id}`);
     this.#reads.delete(read.token);
     if (read.outcome === "aborted") return;
     this.count.reads++;
     // R4: a read sees everything that was committed anywhere before it was requested.
-    if (read.index >= asked.floor) return;
-    throw new Error(`R4: a read at ${read.index} misses what was committed at ${asked.floor}`);
+    if (read.index >= request.floor) return;
+    throw new Error(`R4: a read at ${read.index} misses what was committed at ${request.floor}`);
   }
 }

@@ -13,7 +13,7 @@ function restored({ unheard = [] as string[], purged = false } = {}): Cluster {
   cluster.run();
   const { hardState, snapshot, entries } = cluster.node("n3").disk;
   const backup = Object.assign(new Disk(), { hardState, snapshot, entries: new Map(entries) });
-  cluster.cut(...unheard);
+  cluster.isolate(...unheard);
   cluster.propose("n1", "b", "c");
   cluster.run();
   if (purged) cluster.node("n1").compact();

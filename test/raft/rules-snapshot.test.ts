@@ -29,7 +29,7 @@ describe("R6 snapshots", () => {
       membership,
       state: data,
     });
-    node.hand("n2", 3, { kind: "snapshotChunk", meta, offset: 0, data });
+    node.deliver("n2", 3, { kind: "snapshotChunk", meta, offset: 0, data });
     expect(node.raft.committedMembership()).toEqual(membership);
     node.work();
     expect(node.raft.committedMembership()).toEqual(membership);
@@ -38,7 +38,7 @@ describe("R6 snapshots", () => {
   it("R6 a snapshot's state, position, membership and hard state are installed in one batch", () => {
     const cluster = new Cluster({ config: { snapshotChunkBytes: 10 } });
     cluster.elect("n1");
-    cluster.cut("n3");
+    cluster.isolate("n3");
     cluster.propose("n1", "alpha", "beta", "gamma");
     cluster.run();
     cluster.node("n1").compact();
@@ -59,7 +59,7 @@ describe("R6 snapshots", () => {
   it("R6 a damaged snapshot is not installed, and is requested again", () => {
     const cluster = new Cluster({ config: { snapshotChunkBytes: 10 } });
     cluster.elect("n1");
-    cluster.cut("n3");
+    cluster.isolate("n3");
     cluster.propose("n1", "alpha", "beta");
     cluster.run();
     cluster.node("n1").compact();
@@ -81,7 +81,7 @@ describe("R6 snapshots", () => {
   it("R6 a transfer resumes, even from another leader's identical snapshot", () => {
     const cluster = new Cluster({ config: { snapshotChunkBytes: 4, maxInflightChunks: 1 } });
     cluster.elect("n1");
-    cluster.cut("n3");
+    cluster.isolate("n3");
     cluster.propose("n1", "alpha", "beta", "gamma", "delta");
     cluster.run();
     cluster.node("n1").compact();
@@ -106,7 +106,7 @@ describe("R6 snapshots", () => {
   it("R6 lost chunks and responses delay a transfer but never abort it", () => {
     const cluster = new Cluster({ config: { snapshotChunkBytes: 5, maxInflightChunks: 4 } });
     cluster.elect("n1");
-    cluster.cut("n3");
+    cluster.isolate("n3");
     cluster.propose("n1", ...Array.from({ length: 20 }, (_, i) => `word${i}`));
     cluster.run();
     cluster.node("n1").compact();

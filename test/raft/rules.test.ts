@@ -16,7 +16,7 @@ const five = ["n1", "n2", "n3", "n4", "n5"];
 describe("R1 one synced batch before anything that promises durability", () => {
   it("R1 term, vote and entries of one Ready are in one batch", () => {
     const node = new SingleNode();
-    node.hand("n2", 4, append([0, 0], [4, 4]));
+    node.deliver("n2", 4, append([0, 0], [4, 4]));
     const before = node.node.disk.syncs;
     node.work();
     expect(node.node.disk.syncs).toBe(before + 1);
@@ -27,7 +27,7 @@ describe("R1 one synced batch before anything that promises durability", () => {
 
   it("R1 an acknowledgement of entries waits for the batch that holds them", () => {
     const node = new SingleNode();
-    node.hand("n2", 1, append([0, 0], [1]));
+    node.deliver("n2", 1, append([0, 0], [1]));
     expect(only(node.node.begin(), "appendAccepted")).toEqual([]);
     expect(only(node.node.begin(), "appendAccepted")).toEqual([]);
     node.node.persist();
@@ -36,9 +36,9 @@ describe("R1 one synced batch before anything that promises durability", () => {
 
   it("R1 entries that arrive during a write are acknowledged only after the next batch", () => {
     const node = new SingleNode();
-    node.hand("n2", 1, append([0, 0], [1]));
+    node.deliver("n2", 1, append([0, 0], [1]));
     node.node.begin();
-    node.hand("n2", 1, append([1, 1], [1]));
+    node.deliver("n2", 1, append([1, 1], [1]));
     node.node.persist();
     expect(node.node.finish()).toMatchObject([{ matchIndex: 1 }]);
     expect(node.work()).toMatchObject([{ matchIndex: 2 }]);
@@ -47,9 +47,9 @@ describe("R1 one synced batch before anything that promises durability", () => {
   it("R1 a candidate asks for votes, and counts its own, only once its vote is durable", () => {
     const node = new SingleNode();
     node.timeOut();
-    node.hand("n2", 1, preGranted);
+    node.deliver("n2", 1, preGranted);
     expect(node.node.begin()).toEqual([]);
-    node.hand("n2", 1, granted);
+    node.deliver("n2", 1, granted);
     expect(node.status.role).toBe("candidate");
     node.node.persist();
     expect(only(node.node.finish(), "vote")).toHaveLength(2);
@@ -79,11 +79,11 @@ describe("R1 one synced batch before anything that promises durability", () => {
     node.raft.propose([utf8("a")], node.now);
     node.node.begin();
     node.raft.propose([utf8("b")], node.now);
-    node.hand("n2", 1, { kind: "appendAccepted", matchIndex: logIndex(2) });
+    node.deliver("n2", 1, { kind: "appendAccepted", matchIndex: logIndex(2) });
     node.node.persist();
     node.node.finish();
     expect(node.status).toMatchObject({ commitIndex: 2, durableIndex: 2 });
-    node.hand("n2", 1, { kind: "appendAccepted", matchIndex: logIndex(3) });
+    node.deliver("n2", 1, { kind: "appendAccepted", matchIndex: logIndex(3) });
     expect(node.status.commitIndex).toBe(2);
     node.work();
     expect(node.status.commitIndex).toBe(3);
@@ -96,8 +96,8 @@ describe("R1 one synced batch before anything that promises durability", () => {
     node.ack("n3", 1);
     node.raft.propose([utf8("a")], node.now);
     expect(only(node.node.begin(), "append")).toHaveLength(2);
-    node.hand("n2", 1, { kind: "appendAccepted", matchIndex: logIndex(2) });
-    node.hand("n3", 1, { kind: "appendAccepted", matchIndex: logIndex(2) });
+    node.deliver("n2", 1, { kind: "appendAccepted", matchIndex: logIndex(2) });
+    node.deliver("n3", 1, { kind: "appendAccepted", matchIndex: logIndex(2) });
     expect(node.status.commitIndex).toBe(1);
     node.node.persist();
     node.node.finish();
@@ -106,9 +106,9 @@ describe("R1 one synced batch before anything that promises durability", () => {
 
   it("R1 a truncation that overlaps a batch in flight is repaired by the next", () => {
     const node = new SingleNode({ log: [1] });
-    node.hand("n2", 2, append([1, 1], [2, 2, 2]));
+    node.deliver("n2", 2, append([1, 1], [2, 2, 2]));
     node.node.begin();
-    node.hand("n3", 3, append([2, 2], [3]));
+    node.deliver("n3", 3, append([2, 2], [3]));
     node.node.persist();
     node.node.finish();
     expect(node.status.durableIndex).toBe(2);
@@ -136,9 +136,9 @@ describe("R2 truncate only at a real conflict", () => {
 
   it("R2 committed entries are protected even before they are durable locally", () => {
     const node = new SingleNode({ log: [1] });
-    node.hand("n2", 1, append([1, 1], [1, 1], 3));
+    node.deliver("n2", 1, append([1, 1], [1, 1], 3));
     expect(node.status.commitIndex).toBe(1);
-    expect(() => node.hand("n3", 2, append([1, 1], [2]))).toThrow(/R2/);
+    expect(() => node.deliver("n3", 2, append([1, 1], [2]))).toThrow(/R2/);
   });
 });
 
@@ -264,7 +264,7 @@ describe("R4 ReadIndex", () => {
   it("R4 a stale leader confirms no reads", () => {
     const cluster = new Cluster();
     cluster.elect("n1");
-    cluster.cut("n1");
+    cluster.isolate("n1");
     cluster.raft("n1").readIndex(5);
     cluster.run();
     cluster.pass(700, ["n2", "n3"]);
@@ -305,7 +305,7 @@ describe("R5 votes are denied while a leader is active", () => {
   it("R5 a node that returns from a partition causes no election", () => {
     const cluster = new Cluster();
     cluster.elect("n1");
-    cluster.cut("n3");
+    cluster.isolate("n3");
     cluster.pass(5000);
     expect(cluster.status("n3")).toMatchObject({ role: "preCandidate", term: 1 });
     cluster.heal();
@@ -342,12 +342,12 @@ describe("R12 a node with a slow disk", () => {
   /** A follower of n2 whose disk took 800 ms for an entry; the leader has just died. */
   const slowFollower = () => {
     const node = new SingleNode();
-    node.hand("n2", 1, append([0, 0], [1]));
+    node.deliver("n2", 1, append([0, 0], [1]));
     node.node.begin();
     for (let passed = 0; passed < 800; passed += 25) {
       node.now = instant(node.now + 25);
       node.raft.tick(node.now);
-      node.hand("n2", 1, heartbeat);
+      node.deliver("n2", 1, heartbeat);
     }
     node.node.persist();
     node.node.finish();

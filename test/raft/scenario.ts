@@ -35,23 +35,23 @@ class Scenario {
   #showHeartbeats = false;
   #lostKinds = new Set<string>();
   /** Nodes that can send but not receive. */
-  #deaf = new Set<string>();
+  #sendOnly = new Set<string>();
   readonly #roles = new Map<string, string>();
   readonly #reported = new Map<string, { commit: number; reads: number; installs: number }>();
 
   run(line: string): string[] {
     if (line.startsWith("#") || line.trim() === "") return [];
-    const [command = "", ...words] = line.trim().split(/\s+/);
+    const [command = "", ...args] = line.trim().split(/\s+/);
     const action = this.#commands[command];
     if (action === undefined) throw new Error(`unknown command: ${line}`);
     this.#output = [];
-    action(words);
-    this.#look();
+    action(args);
+    this.#reportChanges();
     return this.#output.length === 0 ? ["ok"] : this.#output;
   }
 
-  readonly #commands: Readonly<Record<string, (words: string[]) => void>> = {
-    group: (words) => this.#group(words),
+  readonly #commands: Readonly<Record<string, (args: string[]) => void>> = {
+    group: (args) => this.#group(args),
     log: ([name = "", ...terms]) => this.#setLog(name, terms.map(Number)),
     elect: ([name = ""]) => this.#cluster.elect(name),
     timeout: ([name = ""]) => this.#timeout(name),
@@ -61,18 +61,18 @@ class Scenario {
     run: () => this.#cluster.run(),
     work: () => this.#cluster.settle(),
     deliver: ([count = "1"]) => this.#deliver(Number(count)),
-    propose: ([name = "", ...words]) => this.#result(this.#cluster.propose(name, ...words)),
+    propose: ([name = "", ...args]) => this.#result(this.#cluster.propose(name, ...args)),
     read: ([name = "", token = "0"]) => this.#read(name, Number(token)),
     transfer: ([name = "", to = ""]) => {
       const started = this.#cluster.raft(name).transferLeadership(nodeId(to), this.#cluster.now);
-      if (!started) this.#say("refused");
+      if (!started) this.#print("refused");
       this.#cluster.run();
     },
     learner: ([name = "", verb = "", id = "", store]) => this.#learner(name, verb, id, store),
-    cut: (names) => this.#cluster.cut(...names),
+    cut: (names) => this.#cluster.isolate(...names),
     heal: (names) => this.#cluster.heal(...names),
     deaf: (names) => {
-      this.#deaf = new Set(names);
+      this.#sendOnly = new Set(names);
     },
     lose: (kinds) => this.#lose(kinds),
     crash: ([name = ""]) => this.#cluster.crash(name),
@@ -84,21 +84,21 @@ class Scenario {
     },
     status: (names) => this.#status(names),
     logs: () => this.#logs(),
-    words: () => this.#words(),
+    words: () => this.#printApplied(),
   };
 
   /** `group n1 n2 n3 learners n4 config snapshotChunkBytes=8`. */
-  #group(words: string[]): void {
-    const [voters = [], learners = [], settings = []] = split(words, ["learners", "config"]);
+  #group(args: string[]): void {
+    const [voters = [], learners = [], settings = []] = split(args, ["learners", "config"]);
     const config: Record<string, number> = {};
     for (const setting of settings) {
       const [name = "", value = ""] = setting.split("=");
       config[name] = Number(value);
     }
     this.#cluster = new Cluster({ voters, learners, config: config as Partial<RaftConfig> });
-    this.#cluster.lost = ({ kind, to }) => this.#lostKinds.has(kind) || this.#deaf.has(to);
+    this.#cluster.lost = ({ kind, to }) => this.#lostKinds.has(kind) || this.#sendOnly.has(to);
     this.#cluster.watch = (message, lost) => this.#message(message, lost);
-    this.#look();
+    this.#reportChanges();
     this.#output = [];
   }
 
@@ -117,7 +117,7 @@ class Scenario {
       if (role === "preCandidate" || now > term) return;
       this.#cluster.pass(25, [name]);
     }
-    this.#say(`${name} does not campaign`);
+    this.#print(`${name} does not campaign`);
   }
 
   #deliver(count: number): void {
@@ -125,7 +125,7 @@ class Scenario {
   }
 
   #read(name: string, token: number): void {
-    if (!this.#cluster.raft(name).readIndex(token)) this.#say("refused");
+    if (!this.#cluster.raft(name).readIndex(token)) this.#print("refused");
   }
 
   #learner(name: string, verb: string, id: string, store: string | undefined): void {
@@ -151,48 +151,48 @@ class Scenario {
   }
 
   #result(result: { ok: boolean; reason?: string }): void {
-    if (!result.ok) this.#say(`refused ${result.reason}`);
+    if (!result.ok) this.#print(`refused ${result.reason}`);
   }
 
   #status(names: string[]): void {
     for (const [name, node] of this.#cluster.nodes) {
       if (names.length > 0 && !names.includes(name)) continue;
       if (!node.isUp) {
-        this.#say(`${name} down`);
+        this.#print(`${name} down`);
         continue;
       }
       const s = node.raft.status();
       const ends = `last=${s.lastIndex} commit=${s.commitIndex} purged=${s.purgedIndex}`;
-      this.#say(`${name} ${s.role} term=${s.term} leader=${s.leader ?? "-"} ${ends}`);
+      this.#print(`${name} ${s.role} term=${s.term} leader=${s.leader ?? "-"} ${ends}`);
       for (const peer of s.peers) {
         const store = peer.storeMatches ? "" : " other store";
         const kind = peer.voter ? "voter" : "learner";
-        this.#say(`  ${peer.id} ${kind} ${peer.flow} match=${peer.matchIndex}${store}`);
+        this.#print(`  ${peer.id} ${kind} ${peer.flow} match=${peer.matchIndex}${store}`);
       }
     }
   }
 
   #logs(): void {
     for (const [name, node] of this.#cluster.nodes) {
-      if (node.isUp) this.#say(`${name} ${node.log().map(entryText).join(" ")}`.trimEnd());
+      if (node.isUp) this.#print(`${name} ${node.log().map(entryText).join(" ")}`.trimEnd());
     }
   }
 
-  #words(): void {
+  #printApplied(): void {
     for (const [name, node] of this.#cluster.nodes) {
-      if (node.isUp) this.#say(`${name} ${node.words.join(" ")}`.trimEnd());
+      if (node.isUp) this.#print(`${name} ${node.words.join(" ")}`.trimEnd());
     }
   }
 
-  #say(line: string): void {
+  #print(line: string): void {
     this.#output.push(line);
   }
 
   #message(message: RaftMessage, lost: boolean): void {
-    this.#look();
+    this.#reportChanges();
     if (this.#isHeartbeat(message) && !this.#showHeartbeats) return;
     const mark = lost ? "lost " : "";
-    this.#say(`${mark}${message.from}->${message.to} ${messageText(message)}`);
+    this.#print(`${mark}${message.from}->${message.to} ${messageText(message)}`);
   }
 
   /** Whether a message only shows that its sender is alive. */
@@ -209,19 +209,19 @@ class Scenario {
   }
 
   /** Reports what changed at the nodes since the last check. */
-  #look(): void {
+  #reportChanges(): void {
     for (const [name, node] of this.#cluster.nodes) {
       if (!node.isUp) continue;
       const { role, term, leader, commitIndex } = node.raft.status();
-      const shown = `${role} term=${term} leader=${leader ?? "-"}`;
-      if (this.#roles.get(name) !== shown) this.#say(`  ${name} is ${shown}`);
-      this.#roles.set(name, shown);
+      const state = `${role} term=${term} leader=${leader ?? "-"}`;
+      if (this.#roles.get(name) !== state) this.#print(`  ${name} is ${state}`);
+      this.#roles.set(name, state);
       const reported = this.#reported.get(name) ?? { commit: 0, reads: 0, installs: 0 };
-      if (node.installs > reported.installs) this.#say(`  ${name} installed a snapshot`);
-      if (commitIndex > reported.commit) this.#say(`  ${name} commits ${logIndex(commitIndex)}`);
+      if (node.installs > reported.installs) this.#print(`  ${name} installed a snapshot`);
+      if (commitIndex > reported.commit) this.#print(`  ${name} commits ${logIndex(commitIndex)}`);
       for (const read of node.reads.slice(reported.reads)) {
         const index = read.outcome === "confirmed" ? ` at ${read.index}` : "";
-        this.#say(`  ${name} read ${read.token} ${read.outcome}${index}`);
+        this.#print(`  ${name} read ${read.token} ${read.outcome}${index}`);
       }
       const { installs, reads } = node;
       this.#reported.set(name, { commit: commitIndex, reads: reads.length, installs });
@@ -230,13 +230,13 @@ class Scenario {
 }
 
 /** Splits the arguments at the keywords, in their order; absent keywords give empty parts. */
-function split(words: string[], keywords: string[]): string[][] {
+function split(args: string[], keywords: string[]): string[][] {
   const parts: string[][] = [[], ...keywords.map(() => [])];
   let part = 0;
-  for (const word of words) {
-    const at = keywords.indexOf(word);
+  for (const arg of args) {
+    const at = keywords.indexOf(arg);
     if (at >= 0) part = at + 1;
-    else parts[part]?.push(word);
+    else parts[part]?.push(arg);
   }
   return parts;
 }

@@ -100,7 +100,7 @@ export class SimNode {
     this.#starts++;
     const random = new Random(seed * 1000 + this.#starts);
     const { stored } = recovery;
-    this.words = stored.snapshot === undefined ? [] : wordsOf(stored.snapshot.state);
+    this.words = stored.snapshot === undefined ? [] : commandsOf(stored.snapshot.state);
     this.#raft = new Raft({ self, config, stored, random, now });
   }
 
@@ -132,7 +132,7 @@ export class SimNode {
     if (ready.roleChange !== undefined) this.roles.push(ready.roleChange);
     if (ready.snapshot !== undefined) {
       this.installs++;
-      this.words = wordsOf(ready.snapshot.state);
+      this.words = commandsOf(ready.snapshot.state);
     }
     this.raft.advance(ready);
     this.#applyCommitted();
@@ -177,6 +177,6 @@ export class SimNode {
   }
 }
 
-function wordsOf(state: Uint8Array): string[] {
+function commandsOf(state: Uint8Array): string[] {
   return JSON.parse(fromUtf8(state)) as string[];
 }

@@ -9,7 +9,7 @@ import type { MessageBody, MessageKind, MessageOf, RaftMessage } from "../../src
 import type { Ready } from "../../src/raft/ready.js";
 import { member, membershipOf, SimNode } from "./sim-node.js";
 
-export type Given = {
+export type InitialState = {
   readonly voters?: readonly string[];
   readonly learners?: readonly string[];
   readonly term?: number;
@@ -35,16 +35,16 @@ export class SingleNode {
   /** The processed batches, oldest first. */
   readonly batches: Ready[] = [];
 
-  constructor(given: Given = {}) {
-    const { voters = ["n1", "n2", "n3"], learners = [], log = [], commit = 0 } = given;
-    const config = { ...defaultRaftConfig, ...given.config };
+  constructor(initial: InitialState = {}) {
+    const { voters = ["n1", "n2", "n3"], learners = [], log = [], commit = 0 } = initial;
+    const config = { ...defaultRaftConfig, ...initial.config };
     const bootstrap = membershipOf(voters, learners);
-    this.node = new SimNode({ self: member("n1", given.store), config, bootstrap, seed: 1 });
+    this.node = new SimNode({ self: member("n1", initial.store), config, bootstrap, seed: 1 });
     const lastDurableIndex = logIndex(log.length);
-    const votedFor = given.votedFor === undefined ? undefined : nodeId(given.votedFor);
+    const votedFor = initial.votedFor === undefined ? undefined : nodeId(initial.votedFor);
     this.node.disk.write({
       hardState: {
-        term: term(given.term ?? log[log.length - 1] ?? 0),
+        term: term(initial.term ?? log[log.length - 1] ?? 0),
         votedFor,
         commitIndex: logIndex(commit),
         lastDurableIndex,
@@ -76,12 +76,12 @@ export class SingleNode {
 
   /** Delivers a peer's message and returns the node's responses. */
   receive(from: string, inTerm: number, body: MessageBody, store?: string): RaftMessage[] {
-    this.hand(from, inTerm, body, store);
+    this.deliver(from, inTerm, body, store);
     return this.work();
   }
 
   /** Delivers a peer's message without processing its effects. */
-  hand(from: string, inTerm: number, body: MessageBody, store?: string): void {
+  deliver(from: string, inTerm: number, body: MessageBody, store?: string): void {
     const { id, storeId } = member(from, store);
     const envelope = { from: id, fromStoreId: storeId, to: nodeId("n1"), term: term(inTerm) };
     this.raft.step({ ...envelope, ...body }, this.now);
@@ -153,8 +153,8 @@ export class SingleNode {
     return this.receive(from, this.status.term, body, store);
   }
 
-  propose(...words: string[]): RaftMessage[] {
-    this.raft.propose(words.map(utf8), this.now);
+  propose(...commands: string[]): RaftMessage[] {
+    this.raft.propose(commands.map(utf8), this.now);
     return this.work();
   }
 

@@ -9,11 +9,11 @@ import { LocalCall } from "../../src/redis/steps.js";
 import type { Command } from "../bench/mix/resp-client.js";
 import { common, other, sequence, type Workload } from "../bench/mix/workloads.js";
 import { SingleShard } from "../cache/single-shard.js";
-import { stillWorld } from "./step-world.js";
+import { frozenEnv } from "./step-world.js";
 
 const workloads: Record<string, Workload> = { ...common, ...other };
 const [depth, stepsPerRound, rounds] = [16, 100, 5];
-const shard = new SingleShard({ steps: createStepProgram(stillWorld()) });
+const shard = new SingleShard({ steps: createStepProgram(frozenEnv()) });
 shard.recordsPerCheck = Number.POSITIVE_INFINITY;
 
 /** Returns a function that runs the commands in one step, all on the key of the first. */

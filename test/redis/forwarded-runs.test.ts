@@ -7,7 +7,7 @@ import { TurnShare } from "../../src/api/admission/turn-share.js";
 import { BatchExecutor } from "../../src/api/resp/batch/batch-executor.js";
 import { Backoff } from "../../src/api/resp/batch/operation.js";
 import { Data } from "../../src/api/resp/data.js";
-import { RepliesDue } from "../../src/api/resp/replies-due.js";
+import { ReplyQueue } from "../../src/api/resp/reply-queue.js";
 import { SlotQueues } from "../../src/api/resp/slot-queues.js";
 import { utf8 } from "../../src/base/bytes.js";
 import { Random } from "../../src/base/random.js";
@@ -58,14 +58,14 @@ afterAll(async () => {
 
 const open = (node = proxy) => new PlainClient(dial(node.proxy, "127.0.0.1"));
 
-function interceptRuns(fateOf: () => "answered" | "lost" | "timed-out") {
+function interceptRuns(outcomeOf: () => "answered" | "lost" | "timed-out") {
   const { calls } = proxy.running.node;
   const call = calls.call.bind(calls);
   vi.spyOn(calls, "call").mockImplementation((request, done) => {
-    const fate = request.method === "runs" ? fateOf() : "answered";
+    const injected = request.method === "runs" ? outcomeOf() : "answered";
     call(request, (outcome) => {
-      if (fate === "lost") request.onResend?.("lost");
-      else done(fate === "answered" ? outcome : { kind: fate });
+      if (injected === "lost") request.onResend?.("lost");
+      else done(injected === "answered" ? outcome : { kind: injected });
     });
   });
 }
@@ -75,7 +75,7 @@ it("uses one frame and one pending reply for a pipeline", async () => {
   const keys = [...remote.slice(0, 20), ...local.slice(0, 5)].sort();
   const frames = vi.fn(() => "answered" as const);
   interceptRuns(frames);
-  const pending = vi.spyOn(RepliesDue.prototype, "complete");
+  const pending = vi.spyOn(ReplyQueue.prototype, "complete");
   // A node whose lease is about to end serves no batches.
   await eventually(async () => {
     for (const counter of [frames, pending]) counter.mockClear();

@@ -18,7 +18,7 @@ import { SingleShard } from "../cache/single-shard.js";
 import { generateEpisode } from "./differential/episodes.js";
 import { families } from "./differential/generators.js";
 import { type RedisNode, startRedisNode } from "./redis-node.js";
-import { stillWorld } from "./step-world.js";
+import { frozenEnv } from "./step-world.js";
 
 /** Runs every call through the detached view and its commit. */
 function detached(program: StepProgram, onTrip?: () => void): StepProgram {
@@ -67,8 +67,8 @@ function perform(shard: SingleShard, work: StepCall["work"]): string[] {
 
 it.each(Object.keys(families))("matches %s command results in the background", (family) => {
   const [main, background] = [
-    createStepProgram(stillWorld()),
-    detached(createStepProgram(stillWorld())),
+    createStepProgram(frozenEnv()),
+    detached(createStepProgram(frozenEnv())),
   ].map((steps) => new SingleShard({ steps })) as [SingleShard, SingleShard];
   const { store } = background;
   const evaluate = store.evaluate.bind(store);
@@ -90,7 +90,7 @@ it.each(Object.keys(families))("matches %s command results in the background", (
 
 it("needs few round trips for the keys that a script derives from a list", () => {
   let trips = 0;
-  const steps = detached(createStepProgram(stillWorld()), () => trips++);
+  const steps = detached(createStepProgram(frozenEnv()), () => trips++);
   const shard = new SingleShard({ steps });
   const ids = Array.from({ length: 1000 }, (_, at) => `${at}`);
   transact(shard, [

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Redis, type RedisOptions } from "ioredis";
-import { spokenVersions } from "../../src/model/cluster-version.js";
+import { supportedVersions } from "../../src/model/cluster-version.js";
 import { readNodeConfig } from "../../src/server/config/node-config.js";
 import { withClusterVoters } from "../../src/server/node/join-cluster.js";
 import { type RunningNode, startNode } from "../../src/server/node/start-node.js";
@@ -59,7 +59,7 @@ export async function startRedisNode(
   await eventually(() => {
     if (isInitialVoter && running.node.servingShards().length < 8)
       throw new Error("not every shard serves");
-    if (running.node.state.clusterVersion < spokenVersions.newest) {
+    if (running.node.state.clusterVersion < supportedVersions.newest) {
       throw new Error("the cluster is not upgraded yet");
     }
   });

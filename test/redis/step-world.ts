@@ -3,7 +3,7 @@
 import { Random } from "../../src/base/random.js";
 import type { StepEnvironment } from "../../src/redis/executor.js";
 
-export function stillWorld(): StepEnvironment {
+export function frozenEnv(): StepEnvironment {
   const clock = { now: () => 0, wall: () => 0, cpuMs: () => 0 };
   return { clock, random: new Random(1), refusal: (name) => `ERR ${name}` };
 }

@@ -22,7 +22,7 @@ function pair(process = 5) {
   const responder = new AgeResponses(incarnation(process));
   const proofs = new AgeProofs();
   let now = 0;
-  let has = 0;
+  let reached = 0;
   const requestTime = () => ({ now: instant(now), wall: now });
   return {
     proofs,
@@ -35,12 +35,12 @@ function pair(process = 5) {
       return response.positions.map(({ shard, last }) => [shard, last]);
     },
     reach: (last: number) => {
-      has = last;
+      reached = last;
     },
     /** The staleness bound of a shard's replica at this time. */
     age(shard: number, ms: number) {
       now = ms;
-      const proof = proofs.of(shardId(shard), (_epoch, last) => last <= has);
+      const proof = proofs.of(shardId(shard), (_epoch, last) => last <= reached);
       return proof && ageOf(proof, requestTime(), 20);
     },
   };

@@ -9,8 +9,8 @@ function drain(pacer: CatchUpPacer): number {
   return bytes;
 }
 
-function world(): { pacer: CatchUpPacer; under: (overloaded: boolean) => number } {
-  const pacer = new CatchUpPacer({ first: 1024, most: 4096, least: 128 });
+function setUp(): { pacer: CatchUpPacer; under: (overloaded: boolean) => number } {
+  const pacer = new CatchUpPacer({ first: 1024, max: 4096, min: 128 });
   const under = (overloaded: boolean): number => {
     pacer.refill(overloaded);
     return drain(pacer);
@@ -19,7 +19,7 @@ function world(): { pacer: CatchUpPacer; under: (overloaded: boolean) => number 
 }
 
 it("halves under load down to the minimum, and recovers slowly", () => {
-  const { pacer, under } = world();
+  const { pacer, under } = setUp();
   expect(drain(pacer)).toBe(1024);
   expect([true, true, true, true].map(under)).toEqual([512, 256, 128, 128]);
   expect([false, false].map(under)).toEqual([192, 256]);
@@ -28,7 +28,7 @@ it("halves under load down to the minimum, and recovers slowly", () => {
 });
 
 it("grows quickly until it causes load, and again after an idle period", () => {
-  const { pacer, under } = world();
+  const { pacer, under } = setUp();
   drain(pacer);
   for (let i = 0; i < 7; i++) under(false);
   expect(under(false)).toBe(4096);
@@ -40,7 +40,7 @@ it("grows quickly until it causes load, and again after an idle period", () => {
 });
 
 it("returns to the initial rate while nothing is sent", () => {
-  const { pacer, under } = world();
+  const { pacer, under } = setUp();
   for (let i = 0; i < 100; i++) under(false);
   pacer.refill();
   pacer.refill();

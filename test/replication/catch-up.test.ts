@@ -200,17 +200,17 @@ describe("chunked tables", () => {
   const assembled = (...parts: readonly (Tables | undefined)[]): (number[] | undefined)[] => {
     const assembly = new TablesAssembly();
     return parts.map((part) => {
-      const whole = part === undefined ? undefined : assembly.add(part);
-      return whole === undefined ? undefined : [...whole.bytes];
+      const complete = part === undefined ? undefined : assembly.add(part);
+      return complete === undefined ? undefined : [...complete.bytes];
     });
   };
 
   it("are complete with the last part, if all parts are from one snapshot", () => {
     const [old, newer] = [partsOf(7), partsOf(9)];
-    const whole = [undefined, undefined, new Array(12).fill(9)];
-    expect(assembled(...newer)).toEqual(whole);
+    const complete = [undefined, undefined, new Array(12).fill(9)];
+    expect(assembled(...newer)).toEqual(complete);
     expect(assembled(old[0], newer[1], newer[2])).toEqual([undefined, undefined, undefined]);
-    expect(assembled(old[0], old[1], newer[2], ...newer)).toEqual([...new Array(3), ...whole]);
+    expect(assembled(old[0], old[1], newer[2], ...newer)).toEqual([...new Array(3), ...complete]);
   });
 
   it("are incomplete if a part is missing or duplicated", () => {

@@ -68,7 +68,7 @@ describe("a new epoch", () => {
     const world = new World(1).formed("n1", "n2");
     world.primary.set("a", "stale", world.instant);
     world.run(50);
-    world.deaf.add("n2");
+    world.stale.add("n2");
     world.install("n2", { cold: true });
     world.install("n2");
     world.heal();

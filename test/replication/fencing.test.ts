@@ -25,7 +25,7 @@ describe("a message of another epoch", () => {
   it("is refused when lower", () => {
     const world = new World(1).formed("n1", "n2", "n3");
     world.cutLink("n1", "n2");
-    world.deaf.add("n1");
+    world.stale.add("n1");
     world.install("n2", { lost: "n1" });
     world.cut.clear();
     const old = world.node("n1");
@@ -39,7 +39,7 @@ describe("a message of another epoch", () => {
 
   it("is held when higher, and never acted on under the lower one", () => {
     const world = new World(1).formed("n1", "n2");
-    world.deaf.add("n2");
+    world.stale.add("n2");
     world.install("n1");
     const behind = world.node("n2").replica;
     const last = behind.last();
@@ -47,8 +47,8 @@ describe("a message of another epoch", () => {
     world.run(200);
     expect(behind.last()).toBe(last);
     expect(behind.epoch()).toBeLessThan(world.shard.epoch);
-    world.deaf.clear();
-    world.tellAll();
+    world.stale.clear();
+    world.broadcast();
     // The deferred message triggers an immediate resume request.
     world.run(20);
     expect(world.node("n2").valueOf("a")).toBe("1");
@@ -57,7 +57,7 @@ describe("a message of another epoch", () => {
   it("is copied when held, since its buffer is borrowed", () => {
     const setUp = (dropsMessages: boolean): World => {
       const world = new World(1).formed("n1", "n2");
-      if (dropsMessages) world.deaf.add("n2");
+      if (dropsMessages) world.stale.add("n2");
       world.install("n1");
       world.primary.set("a", "lent", world.instant);
       return world;
@@ -76,7 +76,7 @@ describe("a message of another epoch", () => {
 
     const world = setUp(true);
     world.cutLink("n1", "n2");
-    world.clearFlights();
+    world.dropInFlight();
     const replica = world.node("n2");
     for (const borrowed of frames) {
       for (const message of decodeFrame(borrowed).messages) {
@@ -85,14 +85,14 @@ describe("a message of another epoch", () => {
       borrowed.fill(0xee);
     }
     expect(replica.valueOf("a")).toBeUndefined();
-    world.deaf.clear();
-    world.tellAll();
+    world.stale.clear();
+    world.broadcast();
     expect(replica.valueOf("a")).toBe("lent");
   });
 
   it("is held in a bounded queue", () => {
     const world = new World(1).formed("n1", "n2");
-    world.deaf.add("n2");
+    world.stale.add("n2");
     world.install("n1");
     world.run(4000);
     expect(world.dropped).toContain("held-too-many");
@@ -140,7 +140,7 @@ describe("an ack", () => {
     const beyond = sequence(written + 1);
     replica.receive(member, ackOf(world, { round, sequence: beyond }), world.instant);
     expect(replica.acked()).toBeLessThan(written);
-    world.carryOut();
+    world.runEffects();
     expect(world.dropped.slice(-3)).toEqual(["stale-round", "stale-round", "ack-beyond-last"]);
   });
 });
@@ -172,7 +172,7 @@ describe("a late response", () => {
     const tables = watch(world, "tables");
     world.primary.set("a", "1", world.instant);
     world.join("n2");
-    world.deaf.add("n2");
+    world.stale.add("n2");
     world.run(300);
     expect(world.shard.inSync).toHaveLength(2);
     const [first] = tables;
@@ -206,8 +206,8 @@ describe("a late response", () => {
   it("cannot reset a replica that knows it is in-sync, whatever it requested", () => {
     const { world, tables } = unawareInSync();
     const replica = world.node("n2");
-    world.deaf.clear();
-    world.tellAll();
+    world.stale.clear();
+    world.broadcast();
     let round = 0;
     world.onSend = (from, to, message) => {
       if (message.kind === "resume") round = message.round;
@@ -231,7 +231,7 @@ describe("a late response", () => {
     world.dropped.length = 0;
     world.node("n2").replica.receive(world.node("n3").member, some, world.instant);
     world.primary.replica.receive(world.node("n3").member, some, world.instant);
-    world.carryOut();
+    world.runEffects();
     expect(world.dropped).toEqual(["wrong-role", "wrong-role"]);
   });
 });

@@ -17,7 +17,7 @@ describe("an addition", () => {
     }
     expect(world.proposals).toHaveLength(0);
     world.cutLink("n1", "n2");
-    world.clearFlights();
+    world.dropInFlight();
     const written = world.primary.set("b", "2", world.instant);
     world.run(300);
     expect(world.proposals).toHaveLength(0);
@@ -43,7 +43,7 @@ describe("an addition", () => {
       world.step();
       if (bar === 0 && world.node("n2").replica.status().activity === "following") {
         bar = world.primary.set("late", "x", world.instant);
-        world.carryOut();
+        world.runEffects();
       }
     }
     expect(world.proposals).toHaveLength(1);
@@ -64,7 +64,7 @@ describe("an addition", () => {
     // Neither a timeout nor a redelivered shard record resolves the proposal.
     for (let i = 0; i < 10; i++) {
       world.run(500);
-      world.tellAll();
+      world.broadcast();
       expect(world.primary.replica.acked()).toBeLessThan(written);
     }
     // The first proposal may still commit. It does, and the replica's acks continue to count.

@@ -42,14 +42,14 @@ export class Journal {
   }
 
   /** Records an applied record. @throws if its sequence already belongs to a different one (I9) */
-  note(sequence: Sequence, record: DataRecord, time: ShardTime): void {
+  record(sequence: Sequence, record: DataRecord, time: ShardTime): void {
     const writer = new Writer();
     encodeDataRecord(writer, record);
     const bytes = writer.varint(time).finish();
     const hash = crc32c(bytes);
-    const own = decodeDataRecord(new Reader(bytes));
+    const decoded = decodeDataRecord(new Reader(bytes));
     const earlier = this.#rows.get(sequence);
-    if (earlier === undefined) this.#rows.set(sequence, { sequence, record: own, time, hash });
+    if (earlier === undefined) this.#rows.set(sequence, { sequence, record: decoded, time, hash });
     else if (earlier.hash !== hash) {
       throw new Error(`I9: ${sequence} is ${earlier.record.kind} and ${record.kind}`);
     }

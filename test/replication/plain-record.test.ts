@@ -69,21 +69,21 @@ it("encodes like the general codec and round-trips", () => {
 });
 
 it("decodes nothing that the general codec rejects or decodes differently", () => {
-  let readAll = 0;
+  let decoded = 0;
   fc.assert(
-    fc.property(anyItem, fc.nat(), fc.nat(255), fc.nat(3), (item, place, byte, cut) => {
-      const whole = written(item);
+    fc.property(anyItem, fc.nat(), fc.nat(255), fc.nat(3), (item, offset, byte, cut) => {
+      const mutated = written(item);
       // The fields are at both ends.
-      const at = place % 2 === 0 ? place % 24 : whole.length - 1 - (place % 60);
-      whole[at] = byte;
-      const bytes = whole.slice(0, whole.length - (cut === 0 ? 1 + (place % 9) : 0));
+      const at = offset % 2 === 0 ? offset % 24 : mutated.length - 1 - (offset % 60);
+      mutated[at] = byte;
+      const bytes = mutated.slice(0, mutated.length - (cut === 0 ? 1 + (offset % 9) : 0));
       const plain = read(bytes);
       if (plain === undefined) return;
-      readAll++;
+      decoded++;
       const { encoded, ...record } = decodeStreamRecord(new Reader(bytes));
       expect([plain.encoded, encodeGeneric(plain)]).toEqual([encoded, bytesOfRecord(record)]);
     }),
     { numRuns: 1500 },
   );
-  expect(readAll).toBeGreaterThan(150);
+  expect(decoded).toBeGreaterThan(150);
 });

@@ -7,7 +7,7 @@ import type { Sequence } from "../../src/model/ids.js";
 import { epoch as epochOf, shardTime, slot } from "../../src/model/ids.js";
 import { hasMember, replicasOf, sameMember, withoutMember } from "../../src/model/shard-map.js";
 import { type ReplicaNode, setRequest, theNamespace } from "./replica-node.js";
-import { fairWeather, World } from "./world.js";
+import { noFaults, World } from "./world.js";
 
 type Write = { readonly node: ReplicaNode; readonly epoch: number; readonly sequence: Sequence };
 
@@ -54,7 +54,7 @@ class RandomRun {
     const { world } = this;
     if (world.random.chance(0.3)) world.clusterVersion = 1;
     world.formed(...names);
-    world.weather = {
+    world.faults = {
       lose: world.random.pick([0, 0.02, 0.2]),
       repeat: world.random.pick([0, 0.1]),
       delay: world.random.pick([
@@ -82,7 +82,7 @@ class RandomRun {
     for (let i = 0; i < writes; i++) this.#write();
     if (random.chance(0.02)) this.#partition();
     if (random.chance(0.02)) this.world.heal();
-    if (random.chance(0.015)) this.world.deaf.add(random.pick(names));
+    if (random.chance(0.015)) this.world.stale.add(random.pick(names));
     if (random.chance(0.03)) this.#receive();
     if (random.chance(0.015)) this.#failOver();
     if (random.chance(0.004)) this.#restart(random.pick(names));
@@ -148,10 +148,10 @@ class RandomRun {
 
   /** A node that missed all updates receives the current record. */
   #receive(): void {
-    const [name] = this.world.deaf;
+    const [name] = this.world.stale;
     if (name === undefined) return;
-    this.world.deaf.delete(name);
-    this.world.tellAll();
+    this.world.stale.delete(name);
+    this.world.broadcast();
   }
 
   #failOver(): void {
@@ -172,7 +172,7 @@ class RandomRun {
     const { shard } = world;
     const inSync = withoutMember(shard.inSync, dead);
     const next = world.start(name);
-    world.deaf.delete(name);
+    world.stale.delete(name);
     const wasPrimary = sameMember(shard.primary, dead);
     world.commit({
       primary: wasPrimary ? undefined : shard.primary,
@@ -261,7 +261,7 @@ class RandomRun {
   /** Heals all faults, then expects one primary and identical in-sync replicas (I22). */
   #settle(): void {
     const { world } = this;
-    world.weather = fairWeather;
+    world.faults = noFaults;
     world.committing = true;
     world.heal();
     if (world.primary.replica.releasing()) {
@@ -270,7 +270,7 @@ class RandomRun {
     }
     world.run(3000);
     this.#checkNewEpoch();
-    world.clearFlights();
+    world.dropInFlight();
     const { shard } = world;
     if (shard.inSync.length !== names.length) throw new Error("I22: not all copies are in sync");
     const last = world.primary.replica.last();

@@ -53,7 +53,7 @@ describe("a read replica", () => {
 
 describe("a replica that was ahead of the promoted read replica", () => {
   /** The primary n1 is down, and n3 took over without its last records. */
-  const taken = (world: World, act: () => void) => {
+  const takeOver = (world: World, act: () => void) => {
     world.start("n3");
     world.commit(withFollowers(world.shard, [world.node("n3").member]));
     world.run(300);
@@ -77,7 +77,7 @@ describe("a replica that was ahead of the promoted read replica", () => {
 
   it("reports its changes on return, and the new primary logs them as invalidations", () => {
     const world = new World(1).formed("n1", "n2");
-    taken(world, () => world.primary.set("late", "1", world.instant));
+    takeOver(world, () => world.primary.set("late", "1", world.instant));
     expect(logged(world)).not.toContain("delete");
     world.heal();
     world.run(1500);
@@ -87,7 +87,7 @@ describe("a replica that was ahead of the promoted read replica", () => {
 
   it("reports nothing for namespaces that the new primary has dropped", () => {
     const world = new World(1).formed("n1", "n2");
-    taken(world, () => world.primary.set("late", "1", world.instant));
+    takeOver(world, () => world.primary.set("late", "1", world.instant));
     const { replica } = world.node("n3");
     replica.append([{ kind: "drop", namespace: 7 as never, version: 99 }], world.instant);
     world.heal();
@@ -97,7 +97,7 @@ describe("a replica that was ahead of the promoted read replica", () => {
 
   it("reports whole namespaces if its log does not reach back far enough", () => {
     const world = new World(1, { logRecordsMax: 8 }).formed("n1", "n2");
-    taken(world, () => {
+    takeOver(world, () => {
       for (let i = 0; i < 40; i++) world.primary.set(`late${i}`, "1", world.instant);
     });
     world.heal();

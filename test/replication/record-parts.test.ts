@@ -2,7 +2,7 @@
 // messages.
 import { expect, it } from "vitest";
 import { shardTime } from "../../src/model/ids.js";
-import { fairWeather, World } from "./world.js";
+import { noFaults, World } from "./world.js";
 
 const settings = { wholeRecordBytesMax: 20_000, chunkBytes: 1000, inFlightBytesMax: 2000 };
 const large = (letter: string): string => letter.repeat(40_000);
@@ -15,7 +15,7 @@ function expectEqual(world: World, name: string): void {
 
 it("keeps a replica in sync while a record takes longer than the timeout", () => {
   const world = new World(1, settings).formed("n1", "n2");
-  world.weather = { ...fairWeather, delay: [40, 40] };
+  world.faults = { ...noFaults, delay: [40, 40] };
   const proposals = world.proposals.length;
   world.primary.set("large", large("a"), world.instant);
   world.primary.set("next", "b", world.instant);
@@ -29,7 +29,7 @@ it("keeps a replica in sync while a record takes longer than the timeout", () =>
 
 it("leaves nothing of a record whose primary fails during the transfer", () => {
   const world = new World(2, settings).formed("n1", "n2", "n3");
-  world.weather = { ...fairWeather, delay: [20, 20] };
+  world.faults = { ...noFaults, delay: [20, 20] };
   world.primary.set("large", large("a"), world.instant);
   world.run(200);
   world.isolate("n1");
@@ -44,13 +44,13 @@ it("leaves nothing of a record whose primary fails during the transfer", () => {
 
 it.each([1, 2, 3, 4, 5, 6])("recovers from lost and repeated parts, seed %i", (seed) => {
   const world = new World(seed, settings).formed("n1", "n2");
-  world.weather = { lose: 0.03 * seed, repeat: 0.1, delay: [1, seed] };
+  world.faults = { lose: 0.03 * seed, repeat: 0.1, delay: [1, seed] };
   for (const letter of "abc") {
     world.primary.set(letter, large(letter), world.instant);
     world.primary.set("small", letter, world.instant);
     world.run(150);
   }
-  world.weather = fairWeather;
+  world.faults = noFaults;
   world.run(3000);
   expectEqual(world, "n2");
 });

@@ -154,7 +154,7 @@ function observed(store: ShardStore, journal: Journal): ShardStore {
     get(target, property) {
       if (property === "apply") {
         return (...[at, record, time]: Parameters<ShardStore["apply"]>) => {
-          journal.note(at, record, time);
+          journal.record(at, record, time);
           target.apply(at, record, time);
         };
       }

@@ -71,8 +71,8 @@ describe("the replication log", () => {
     expect(some.indexAfter(sequence(104))).toBeUndefined();
     expect(some.indexAfter(sequence(100))).toBeUndefined();
     for (const max of [9, 50]) {
-      const whole = follow(max);
-      expect([whole.floor, whole.last, whole.length]).toEqual([100, 109, 9]);
+      const full = follow(max);
+      expect([full.floor, full.last, full.length]).toEqual([100, 109, 9]);
     }
   });
 
@@ -103,12 +103,12 @@ describe("the replication log", () => {
 
   it("reuses a bounded number of large buffers for similarly sized records", () => {
     const memory = new LogMemory(256 * mib);
-    const pieces = Array.from({ length: 20 }, () => memory.allocate(200_000));
-    for (const piece of pieces) memory.recycle(piece);
-    expect(pieces).not.toContain(memory.allocate(100_000));
+    const buffers = Array.from({ length: 20 }, () => memory.allocate(200_000));
+    for (const buffer of buffers) memory.recycle(buffer);
+    expect(buffers).not.toContain(memory.allocate(100_000));
     const again = Array.from({ length: 20 }, () => memory.allocate(200_100));
     expect(new Set(again).size).toBe(20);
-    expect(again.filter((piece) => pieces.includes(piece))).toHaveLength(10);
+    expect(again.filter((buffer) => buffers.includes(buffer))).toHaveLength(10);
     for (const { byteLength } of again) expect(byteLength).toBeGreaterThanOrEqual(200_100);
   });
 

@@ -107,7 +107,7 @@ describe("the loss report", () => {
     world.primary.set("a", "lost", world.instant);
     world.run(20);
     expect(world.node("n2").valueOf("a")).toBe("lost");
-    world.deaf.add("n1");
+    world.stale.add("n1");
     world.install("n3", { lost: "n1" });
     world.cut.clear();
     world.run(400);
@@ -225,7 +225,7 @@ describe("until the switch, the replica", () => {
     world.cutLink("n2", "n3");
     world.primary.set("a", "suffix", world.instant);
     world.run(20);
-    world.deaf.add("n1");
+    world.stale.add("n1");
     world.install("n3", { lost: "n1" });
     world.cut.clear();
     world.cutLink("n1", "n2");
@@ -251,7 +251,7 @@ describe("until the switch, the replica", () => {
 
   it("can be promoted with its pre-rewind data", () => {
     const world = rewinding(isKind("tables"));
-    world.deaf.add("n3");
+    world.stale.add("n3");
     world.install("n2", { lost: "n3" });
     expect(world.primary.valueOf("a")).toBe("suffix");
     world.onSend = undefined;
@@ -399,7 +399,7 @@ describe("a replica that cannot rewind", () => {
       world.primary.set(`s${i}`, "suffix", world.instant);
       world.step();
     }
-    world.deaf.add("n1");
+    world.stale.add("n1");
     let tablesSent = 0;
     world.onSend = (_from, _to, message) => {
       if (message.kind === "tables") tablesSent++;

@@ -28,16 +28,16 @@ import { Journal } from "./journal.js";
 import { ReplicaNode } from "./replica-node.js";
 
 /** Per-message network faults. `lose` and `repeat` are probabilities. */
-export type Weather = {
+export type NetworkFaults = {
   readonly lose: number;
   readonly repeat: number;
   /** The minimum and maximum delivery delay in milliseconds. */
   readonly delay: readonly [number, number];
 };
 
-export const fairWeather: Weather = { lose: 0, repeat: 0, delay: [1, 1] };
+export const noFaults: NetworkFaults = { lose: 0, repeat: 0, delay: [1, 1] };
 
-type Flight = {
+type Packet = {
   readonly from: Member;
   readonly to: Member;
   readonly payload: Uint8Array;
@@ -58,17 +58,17 @@ export class World {
   readonly dropped: string[] = [];
   /** Called before each message is sent. Returning false drops it. */
   onSend: ((from: Member, to: Member, message: ReplicationMessage) => boolean) | undefined;
-  weather: Weather = fairWeather;
+  faults: NetworkFaults = noFaults;
   /** Whether in-sync proposals are committed at once. */
   committing = true;
   /** Nodes that receive no shard record updates. */
-  readonly deaf = new Set<string>();
+  readonly stale = new Set<string>();
   readonly cut = new Set<string>();
   /** The cluster version, which nodes learn of with the shard's record. */
   clusterVersion = 2;
   now = 1000;
   #index = 10;
-  #flights: Flight[] = [];
+  #inFlight: Packet[] = [];
   readonly #settings: ReplicationSettings;
   readonly #memoryBytes: number | undefined;
   #shard: Shard = {
@@ -131,21 +131,21 @@ export class World {
     return this.node(this.#shard.primary.node);
   }
 
-  /** Commits a change of the shard's record, and delivers it to all nodes not in `deaf`. */
+  /** Commits a change of the shard's record, and delivers it to all nodes not in `stale`. */
   commit(change: Partial<Shard>): void {
     this.#index++;
     this.#shard = { ...this.#shard, ...change, configVersion: configVersion(this.#index) };
-    this.tellAll();
+    this.broadcast();
   }
 
-  /** Delivers the current shard record to all nodes not in `deaf`. */
-  tellAll(): void {
+  /** Delivers the current shard record to all nodes not in `stale`. */
+  broadcast(): void {
     for (const [name, node] of this.nodes) {
-      if (this.deaf.has(name)) continue;
+      if (this.stale.has(name)) continue;
       node.engine.setClusterVersion(this.clusterVersion);
       node.configure(this.#shard, this.instant);
     }
-    this.carryOut();
+    this.runEffects();
   }
 
   /** Installs a primary at a new epoch. */
@@ -198,29 +198,29 @@ export class World {
   /** Delivers due messages, fires timers and executes effects. */
   step(): void {
     this.now += 5;
-    const due = this.#flights.filter((flight) => flight.arrives <= this.now);
-    this.#flights = this.#flights.filter((flight) => flight.arrives > this.now);
-    for (const flight of due) this.#arrive(flight);
+    const due = this.#inFlight.filter((packet) => packet.arrives <= this.now);
+    this.#inFlight = this.#inFlight.filter((packet) => packet.arrives > this.now);
+    for (const packet of due) this.#deliver(packet);
     for (const { replica } of this.nodes.values()) {
       replica.tick(this.instant);
       replica.sweep(1000);
     }
-    this.carryOut();
+    this.runEffects();
   }
 
   /** Processes the pending effects of every replica. */
-  carryOut(): void {
+  runEffects(): void {
     for (const node of this.nodes.values()) {
       for (let work = node.drain(); work !== undefined; work = node.drain()) {
-        if (work.ready !== undefined) this.#take(node, work.ready);
+        if (work.ready !== undefined) this.#handleReady(node, work.ready);
         for (const { to, message } of work.messages) this.#send(node.member, to, message);
       }
     }
   }
 
   /** Drops the messages in flight. */
-  clearFlights(): void {
-    this.#flights = [];
+  dropInFlight(): void {
+    this.#inFlight = [];
   }
 
   cutLink(a: string, b: string): void {
@@ -229,23 +229,23 @@ export class World {
 
   isolate(name: string): void {
     for (const other of this.nodes.keys()) if (other !== name) this.cutLink(name, other);
-    this.deaf.add(name);
+    this.stale.add(name);
   }
 
   heal(): void {
     this.cut.clear();
-    this.deaf.clear();
-    this.tellAll();
+    this.stale.clear();
+    this.broadcast();
   }
 
-  #take(node: ReplicaNode, ready: ReplicaReady): void {
+  #handleReady(node: ReplicaNode, ready: ReplicaReady): void {
     for (const event of ready.events) this.events.push({ of: node.member, event });
     for (const loss of ready.lossReports) this.losses.push({ ...loss, of: node.member });
     for (const { reason } of ready.dropped) this.dropped.push(reason);
     if (ready.released !== undefined) this.releases.push(ready.released);
     for (const proposal of ready.proposals) {
       this.proposals.push(proposal);
-      if (this.committing && !this.deaf.has(node.member.node)) this.tryCommit(proposal);
+      if (this.committing && !this.stale.has(node.member.node)) this.tryCommit(proposal);
     }
   }
 
@@ -274,15 +274,15 @@ export class World {
       messages: [message],
     });
     if (this.cut.has(`${from.node} ${to.node}`)) return;
-    if (this.random.chance(this.weather.lose)) return;
-    const copies = this.random.chance(this.weather.repeat) ? 2 : 1;
+    if (this.random.chance(this.faults.lose)) return;
+    const copies = this.random.chance(this.faults.repeat) ? 2 : 1;
     for (let i = 0; i < copies; i++) {
-      const arrives = this.now + this.random.between(...this.weather.delay);
-      this.#flights.push({ from, to, payload, arrives });
+      const arrives = this.now + this.random.between(...this.faults.delay);
+      this.#inFlight.push({ from, to, payload, arrives });
     }
   }
 
-  #arrive({ from, to, payload }: Flight): void {
+  #deliver({ from, to, payload }: Packet): void {
     const node = this.nodes.get(to.node);
     const borrowed = payload.slice();
     const frame = decodeFrame(borrowed);

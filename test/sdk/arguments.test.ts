@@ -65,7 +65,7 @@ const byLoadedTags: Record<string, (items: Items, tags: string[]) => Promise<unk
 };
 
 const rows = <Call>(calls: Record<string, Call>): [string, Call][] => Object.entries(calls);
-const half = "😀".slice(0, 1);
+const surrogate = "😀".slice(0, 1);
 const seventeen = Array.from({ length: 17 }, (_, at) => `t${at}`);
 
 describe.each(["the client", "the fake cache"])("%s", (which) => {
@@ -87,8 +87,8 @@ describe.each(["the client", "the fake cache"])("%s", (which) => {
     const items = namespaceOf("default");
     await refused(call(items, ""), "KEY_TOO_LARGE", /^key has 0 bytes/);
     await refused(call(items, "k".repeat(65_537)), "KEY_TOO_LARGE", /^key has 65537 bytes/);
-    await refused(call(items, `user ${half}`), "INVALID_ARGUMENT", /^key is malformed text/);
-    const long = `${half}${"k".repeat(30_000)}`;
+    await refused(call(items, `user ${surrogate}`), "INVALID_ARGUMENT", /^key is malformed text/);
+    const long = `${surrogate}${"k".repeat(30_000)}`;
     await refused(call(items, long), "INVALID_ARGUMENT", /^key is malformed text/);
   });
 
@@ -105,20 +105,24 @@ describe.each(["the client", "the fake cache"])("%s", (which) => {
     await refused(call(items, seventeen), "INVALID_ARGUMENT", /^tags has 17 entries; at most 16/);
     await refused(call(items, [""]), "INVALID_ARGUMENT", /^a tag has 0 bytes/);
     await refused(call(items, ["t".repeat(257)]), "INVALID_ARGUMENT", /^a tag has 257 bytes/);
-    await refused(call(items, [half]), "INVALID_ARGUMENT", /^a tag is malformed text/);
+    await refused(call(items, [surrogate]), "INVALID_ARGUMENT", /^a tag is malformed text/);
   });
 
   it.each(rows(byLoadedTags))("rejects invalid tags of a load: %s", async (_, call) => {
     const message = /^tags has 17 entries; at most 16/;
     await expect(call(namespaceOf("default"), seventeen)).rejects.toThrow(message);
-    await expect(call(namespaceOf("default"), ["a", half])).rejects.toThrow(
+    await expect(call(namespaceOf("default"), ["a", surrogate])).rejects.toThrow(
       /^a tag is malformed text/,
     );
   });
 
   it("rejects invalid tags in an invalidation, but accepts any number of valid ones", async () => {
     const items = namespaceOf("default");
-    await refused(items.invalidateTags([half]), "INVALID_ARGUMENT", /^a tag is malformed text/);
+    await refused(
+      items.invalidateTags([surrogate]),
+      "INVALID_ARGUMENT",
+      /^a tag is malformed text/,
+    );
     await refused(items.invalidateTags([""]), "INVALID_ARGUMENT", /^a tag has 0 bytes/);
     await items.invalidateTags(Array.from({ length: 2000 }, (_, at) => `t${at}`));
   });
@@ -146,7 +150,7 @@ describe.each(["the client", "the fake cache"])("%s", (which) => {
   });
 
   it("rejects a value that would not round-trip", async () => {
-    const cut = `Hello ${half}`;
+    const cut = `Hello ${surrogate}`;
     await refused(
       namespaceOf("default").set("k", cut),
       "INVALID_ARGUMENT",
@@ -168,12 +172,12 @@ it("rejects admin arguments that encoding would alter", async () => {
   await expect(admin.shards([2 ** 40])).rejects.toThrow(
     /^invalid value for ids: \[1099511627776\]/,
   );
-  await expect(admin.createNamespace(half, {})).rejects.toThrow(/^name is malformed text/);
+  await expect(admin.createNamespace(surrogate, {})).rejects.toThrow(/^name is malformed text/);
   const list = { min_in_sync: [2] as never };
   await expect(admin.createNamespace("a", list)).rejects.toThrow(/^min_in_sync must be a string/);
   expect(calls()).toBe(before);
 });
 
 it("rejects a clientId with an unpaired surrogate", async () => {
-  await expect(connect({ clientId: half })).rejects.toThrow(/^clientId is malformed text/);
+  await expect(connect({ clientId: surrogate })).rejects.toThrow(/^clientId is malformed text/);
 });

@@ -161,7 +161,7 @@ describe("a node that hangs", () => {
     const items = client.namespace("default");
     const keys = cluster.nodes.flatMap(({ id }) => cluster.keysOn(id, 20));
     /** Takes the maximum over 200 ms, since occasionally all have just expired. */
-    const clocks = async (): Promise<number> => {
+    const maxTimers = async (): Promise<number> => {
       let max = 0;
       for (let sample = 0; sample < 40; sample++) {
         const active = process.getActiveResourcesInfo().filter((one) => one === "Timeout");
@@ -174,7 +174,7 @@ describe("a node that hangs", () => {
     const work = keys.map(async (key) => {
       while (!over) await items.get(key).catch(() => undefined);
     });
-    const whileBusy = await clocks();
+    const whileBusy = await maxTimers();
     const node = cluster.node("n1");
     for (let pause = 0; pause < 3; pause++) {
       node.hung = true;
@@ -182,9 +182,10 @@ describe("a node that hangs", () => {
       node.hung = false;
       await items.get(keys[0] ?? "");
     }
-    let afterwards = await clocks();
+    let afterwards = await maxTimers();
     const deadline = performance.now() + 2000;
-    while (afterwards > whileBusy + 2 && performance.now() < deadline) afterwards = await clocks();
+    while (afterwards > whileBusy + 2 && performance.now() < deadline)
+      afterwards = await maxTimers();
     over = true;
     await Promise.all(work);
     expect(afterwards).toBeLessThanOrEqual(whileBusy + 2);

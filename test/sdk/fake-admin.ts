@@ -16,13 +16,13 @@ export class FakeAdmin {
     this.#node = node;
     this.#cluster = cluster;
     /** Wraps a control state read, adding `asOf` to its reply. */
-    const dated = <Request, Reply>(answer: (request: Request) => Reply) => {
-      return (request: Request) => ({ ...answer(request), asOf: this.#asOf() });
+    const withAsOf = <Request, Reply>(handler: (request: Request) => Reply) => {
+      return (request: Request) => ({ ...handler(request), asOf: this.#asOf() });
     };
     this.handlers = {
       getStatus: () => this.#status(),
-      listNodes: dated(() => ({ nodes: this.#nodes() })),
-      listShards: dated((request: cache.v1.ListShardsRequest) => ({
+      listNodes: withAsOf(() => ({ nodes: this.#nodes() })),
+      listShards: withAsOf((request: cache.v1.ListShardsRequest) => ({
         shards: this.#cluster.shards
           .filter((shard) => request.ids.length === 0 || request.ids.includes(shard.id ?? 0))
           .map((record) => ({ record, state: "serving" })),
@@ -37,16 +37,16 @@ export class FakeAdmin {
         return this.#begin(requestId, { kind: "move", ...request, node: "" }, { shard });
       },
       splitShard: ({ requestId, reason, shard, at }: cache.v1.SplitShardRequest) => {
-        const asked = { kind: "split", reason, to: "", node: "" };
-        return this.#begin(requestId, asked, { shard, at: at ?? 8192, into: 4 });
+        const operation = { kind: "split", reason, to: "", node: "" };
+        return this.#begin(requestId, operation, { shard, at: at ?? 8192, into: 4 });
       },
       mergeShards: ({ requestId, reason, shard, other }: cache.v1.MergeShardsRequest) => {
-        const asked = { kind: "merge", reason, to: "", node: "" };
-        return this.#begin(requestId, asked, { shard, other, renumbered: 3 });
+        const operation = { kind: "merge", reason, to: "", node: "" };
+        return this.#begin(requestId, operation, { shard, other, renumbered: 3 });
       },
       setNodeState: (request: cache.v1.SetNodeStateRequest) =>
         this.#begin(request.requestId, { kind: "drain", to: "", ...request }),
-      planRebalance: dated(() => ({
+      planRebalance: withAsOf(() => ({
         moves: this.#cluster.settled
           ? []
           : [{ shard: 1, from: "n1", to: "n3", what: "copy", items: 7, bytes: 2048 }],
@@ -57,7 +57,7 @@ export class FakeAdmin {
           throw new Refusal("CONFLICT", "the cluster is balanced: nothing to move");
         return this.#begin(request.requestId, { kind: "rebalance", to: "", node: "", ...request });
       },
-      listOperations: dated(({ ids }: cache.v1.ListOperationsRequest) => ({
+      listOperations: withAsOf(({ ids }: cache.v1.ListOperationsRequest) => ({
         operations: this.#cluster.operations.filter(
           ({ id }) => ids.length === 0 || ids.includes(id ?? 0),
         ),
@@ -72,10 +72,10 @@ export class FakeAdmin {
         });
         return { index, id };
       },
-      listNamespaces: dated(() => ({
+      listNamespaces: withAsOf(() => ({
         namespaces: [...this.#cluster.namespaces.values()].map(namespaceMessage),
       })),
-      getNamespace: dated(({ name }: cache.v1.GetNamespaceRequest) =>
+      getNamespace: withAsOf(({ name }: cache.v1.GetNamespaceRequest) =>
         namespaceMessage(this.#namespace(name)),
       ),
       createNamespace: (request: cache.v1.CreateNamespaceRequest) => this.#create(request),
@@ -85,10 +85,10 @@ export class FakeAdmin {
       waitEffective: ({ version }: cache.v1.WaitEffectiveRequest) => ({
         effectiveVersion: this.#cluster.effective ? version : version - 1,
       }),
-      listHistory: dated(({ limit }: cache.v1.ListHistoryRequest) => ({
+      listHistory: withAsOf(({ limit }: cache.v1.ListHistoryRequest) => ({
         rows: this.#cluster.history.slice(limit === 0 ? 0 : -limit),
       })),
-      listRegions: dated(() => ({
+      listRegions: withAsOf(() => ({
         settings: { home: this.#cluster.settings["home"] ?? "", survive: "zone" },
         regions: ["eu", "us"].map((name, at) => {
           const { id, alive } = this.#cluster.node(`n${at + 1}`);
@@ -101,7 +101,7 @@ export class FakeAdmin {
         });
         return { index };
       },
-      listLosses: dated(() => ({ losses: this.#cluster.losses })),
+      listLosses: withAsOf(() => ({ losses: this.#cluster.losses })),
       raftStatus: () => this.#raft(),
       changeVoters: (request: cache.v1.ChangeVotersRequest) => this.#changeVoters(request),
     };
@@ -124,8 +124,8 @@ export class FakeAdmin {
   }
 
   #asOf(): cache.v1.AsOf.$Properties {
-    const isLed = this.#cluster.leader !== undefined;
-    return { node: this.#node.id, confirmed: isLed, leaderlessMs: isLed ? 0 : 180_000 };
+    const hasLeader = this.#cluster.leader !== undefined;
+    return { node: this.#node.id, confirmed: hasLeader, leaderlessMs: hasLeader ? 0 : 180_000 };
   }
 
   #shardCounts(): cache.v1.ShardCounts.$Properties {
@@ -265,8 +265,8 @@ export class FakeAdmin {
       this.#cluster.leader = lead;
       return {};
     }
-    const isSo = add.every((id) => voters.has(id)) && !remove.some((id) => voters.has(id));
-    if (isSo) throw new Refusal("CONFLICT", "the voters are so");
+    const isNoOp = add.every((id) => voters.has(id)) && !remove.some((id) => voters.has(id));
+    if (isNoOp) throw new Refusal("CONFLICT", "the voters are so");
     const left = [...voters].filter((id) => !remove.includes(id));
     if (!force && left.length + add.length < 2) throw new Refusal("CONFLICT", "no quorum");
     for (const id of remove) voters.delete(id);

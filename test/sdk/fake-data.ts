@@ -39,7 +39,7 @@ export class FakeData {
   }
 
   /** The result of one operation of a batch or a session. */
-  answer(item: cache.v1.BatchItem | cache.v1.SessionOperation) {
+  execute(item: cache.v1.BatchItem | cache.v1.SessionOperation) {
     try {
       if (item.get) return { get: this.#get(item.get) };
       if (item.set) return { set: this.#set(item.set) };
@@ -54,7 +54,7 @@ export class FakeData {
   }
 
   #batch(request: cache.v1.BatchRequest) {
-    const results = request.items.map((item) => this.answer(item));
+    const results = request.items.map((item) => this.execute(item));
     return { results, mapVersion: this.#cluster.mapVersion };
   }
 
@@ -127,7 +127,7 @@ export class FakeData {
   }
 
   #invalidate(request: cache.v1.InvalidateRequest) {
-    this.#refuseIfReported("invalidate", request);
+    this.#throwIfInjected("invalidate", request);
     const { items, shards, mapVersion } = this.#cluster;
     const prefix = `${request.namespace}/`;
     const keys = new Set(request.keys.map((key) => nameOf({ ...request, key })));
@@ -155,7 +155,7 @@ export class FakeData {
 
   /** Throws any injected error, then checks namespace, epoch and ownership like a real node. */
   #admit(kind: string, request: Routed): void {
-    this.#refuseIfReported(kind, request);
+    this.#throwIfInjected(kind, request);
     if (!this.#cluster.namespaces.has(request.namespace ?? "")) {
       throw new Refusal("UNKNOWN_NAMESPACE", `no namespace ${request.namespace}`);
     }
@@ -170,7 +170,7 @@ export class FakeData {
     if (!owner.alive || owner.hung) throw new Refusal("NO_PRIMARY", "the owner is away", shard);
   }
 
-  #refuseIfReported(kind: string, request: object): void {
+  #throwIfInjected(kind: string, request: object): void {
     const refusal = this.#node.intercept(kind, request);
     if (refusal !== undefined) throw refusal;
   }

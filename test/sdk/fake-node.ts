@@ -98,13 +98,13 @@ export class FakeNode {
     const data = new FakeData(this, this.#cluster);
     const admin = new FakeAdmin(this, this.#cluster);
     server.addService(cacheServiceDefinition, {
-      ...this.#answering(data.handlers),
+      ...this.#wrapHandlers(data.handlers),
       session: (call: Session) => this.#session(call, data),
     });
-    server.addService(adminServiceDefinition, this.#answering(admin.handlers));
-    server.addService(invalidationServiceDefinition, this.#answering({ trace: fakeTrace }));
+    server.addService(adminServiceDefinition, this.#wrapHandlers(admin.handlers));
+    server.addService(invalidationServiceDefinition, this.#wrapHandlers({ trace: fakeTrace }));
     server.addService(topologyServiceDefinition, {
-      ...this.#answering({ getTopology: () => this.#topology() }),
+      ...this.#wrapHandlers({ getTopology: () => this.#topology() }),
       watchTopology: (call: ServerWritableStream<unknown, unknown>) => this.#watch(call),
     });
     this.#port = await new Promise<number>((resolve, reject) => {
@@ -135,9 +135,9 @@ export class FakeNode {
   }
 
   /** Wraps every handler with the common behavior: recording, hanging and rejecting. */
-  #answering(handlers: Record<string, Handler>): Record<string, never> {
+  #wrapHandlers(handlers: Record<string, Handler>): Record<string, never> {
     const entries = Object.entries(handlers).map(([method, handle]) => {
-      const answer = async (call: Unary, callback: sendUnaryData<unknown>): Promise<void> => {
+      const wrapped = async (call: Unary, callback: sendUnaryData<unknown>): Promise<void> => {
         const { items } = call.request as { items?: readonly unknown[] };
         this.calls.push({ method, items: items?.length ?? 1 });
         this.traces.push(...call.metadata.get("traceparent").map(String));
@@ -150,7 +150,7 @@ export class FakeNode {
           callback(failureOf(error));
         }
       };
-      return [method, answer];
+      return [method, wrapped];
     });
     return Object.fromEntries(entries) as Record<string, never>;
   }
@@ -168,10 +168,10 @@ export class FakeNode {
       }
       if (this.hung) return;
       await this.gate;
-      const asked = operations.filter((one) => one.operation !== "cancel");
+      const requests = operations.filter((one) => one.operation !== "cancel");
       for (const { cancel } of operations) if (cancel) this.cancelled.push(cancel);
-      const answered = asked.filter((one) => !data.keepsWaiting(one));
-      const results = answered.map((one) => ({ tag: one.tag, ...data.answer(one) }));
+      const ready = requests.filter((one) => !data.keepsWaiting(one));
+      const results = ready.map((one) => ({ tag: one.tag, ...data.execute(one) }));
       if (results.length === 0) return;
       call.write({ results, mapVersion: this.#cluster.mapVersion, node: this.name, window: 4096 });
     });

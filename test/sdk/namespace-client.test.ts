@@ -181,8 +181,8 @@ it("records the positions of reads and invalidations in a session", async () => 
     await use(session);
     return session.token;
   };
-  const shown = await tokenAfter((session) => items(session).get("k"));
-  expect(shown).not.toBe("");
+  const expected = await tokenAfter((session) => items(session).get("k"));
+  expect(expected).not.toBe("");
   const reads = [
     (session: Session) => items(session).get("k", { readMode: "linearizable" }),
     (session: Session) => items(session).get("k", { maxStalenessMs: 1000 }),
@@ -190,7 +190,7 @@ it("records the positions of reads and invalidations in a session", async () => 
     (session: Session) => items(session).getOrLoad("k", () => "loaded"),
     (session: Session) => items(session).getOrLoadMany(["k"], () => ["loaded"]),
   ];
-  for (const read of reads) expect(await tokenAfter(read)).toBe(shown);
+  for (const read of reads) expect(await tokenAfter(read)).toBe(expected);
   expect(await tokenAfter((session) => items(session).invalidateKeys(["k"]))).not.toBe("");
   const linearizable = { readMode: "linearizable" } as const;
   expect(await tokenAfter((session) => items(session).get("k", linearizable))).not.toBe("");

@@ -24,21 +24,21 @@ const sleep = (ms: number) => new Promise<void>((resolve) => setTimeout(resolve,
 const unavailable = { code: 14, details: "No connection established" } as ServiceError;
 
 /** A cluster's nodes as seen by one client. */
-class World {
+class Fixture {
   isUp = false;
   isOverloaded = false;
   readonly fallback = new Fallback();
   /** The number of failed topology requests. */
-  asked = 0;
+  failures = 0;
   readonly health = new NodeHealth();
   readonly router = new Router(["a:1", "b:1"], this.health, { region: "", zone: "" });
   readonly pool = {
     channel: () => ({
       makeUnaryRequest: (...args: unknown[]) => {
-        const response = args.at(-1) as (error: ServiceError | null, reply?: object) => void;
+        const respond = args.at(-1) as (error: ServiceError | null, reply?: object) => void;
         const reply = { shards: [], nodes: [], clusterId: "c", mapVersion: 1 };
-        if (!this.isUp) this.asked++;
-        queueMicrotask(() => (this.isUp ? response(null, reply) : response(unavailable)));
+        if (!this.isUp) this.failures++;
+        queueMicrotask(() => (this.isUp ? respond(null, reply) : respond(unavailable)));
         return { cancel: () => undefined };
       },
     }),
@@ -109,20 +109,20 @@ async function timed(call: () => Promise<unknown>): Promise<{ ms: number; code: 
   return ended;
 }
 
-let world: World;
+let fixture: Fixture;
 
 beforeEach(() => {
   vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "performance"] });
-  world = new World();
+  fixture = new Fixture();
 });
 
 afterEach(() => {
-  world.reachability.close();
+  fixture.reachability.close();
   vi.useRealTimers();
 });
 
 it("waits for an unreachable cluster once, not on every operation", async () => {
-  const { items } = world;
+  const { items } = fixture;
   const first = await timed(() => items.get("k"));
   expect(first.code).toBe("NO_PRIMARY");
   expect(first.ms).toBeGreaterThan(3000);
@@ -144,25 +144,25 @@ it("waits for an unreachable cluster once, not on every operation", async () => 
 });
 
 it("recovers as soon as a node responds, even without traffic", async () => {
-  await timed(() => world.items.get("k"));
+  await timed(() => fixture.items.get("k"));
   await vi.advanceTimersByTimeAsync(60_000);
-  expect((await timed(() => world.items.get("k"))).ms).toBeLessThanOrEqual(110);
-  world.isUp = true;
+  expect((await timed(() => fixture.items.get("k"))).ms).toBeLessThanOrEqual(110);
+  fixture.isUp = true;
   await vi.advanceTimersByTimeAsync(600);
-  expect(await timed(() => world.items.get("k"))).toEqual({ ms: expect.any(Number), code: "ok" });
+  expect(await timed(() => fixture.items.get("k"))).toEqual({ ms: expect.any(Number), code: "ok" });
 });
 
 it("detects an outage from the combined waits of short operations", async () => {
   const times: number[] = [];
   for (let i = 0; i < 8; i++) {
-    times.push((await timed(() => world.items.get("k", { timeoutMs: 300 }))).ms);
+    times.push((await timed(() => fixture.items.get("k", { timeoutMs: 300 }))).ms);
   }
   expect(times[0]).toBeGreaterThan(150);
   expect(times.at(-1)).toBeLessThanOrEqual(110);
 });
 
 it("does not treat one silent node or a refusal as an outage", async () => {
-  const { reachability, health } = world;
+  const { reachability, health } = fixture;
   health.answered("b:1", now());
   const startedAt = now();
   await vi.advanceTimersByTimeAsync(3000);
@@ -177,27 +177,27 @@ it("does not treat one silent node or a refusal as an outage", async () => {
 });
 
 it("connects to a cluster that starts later than the application", async () => {
-  const { topology } = world;
+  const { topology } = fixture;
   const connected = topology.await(5000).then(() => "connected");
   await vi.advanceTimersByTimeAsync(2000);
-  expect(world.asked).toBeGreaterThan(4);
-  world.isUp = true;
+  expect(fixture.failures).toBeGreaterThan(4);
+  fixture.isUp = true;
   await vi.advanceTimersByTimeAsync(1000);
   expect(await connected).toBe("connected");
 });
 
 it("times out and reports that no node is reachable", async () => {
-  const { ms, code } = await timed(() => world.topology.await(5000));
+  const { ms, code } = await timed(() => fixture.topology.await(5000));
   expect(code).toBe("NO_PRIMARY");
   expect(ms).toBeGreaterThan(4000);
   expect(ms).toBeLessThanOrEqual(5010);
 });
 
 it("loads after a shed read only if the origin has no limit", async () => {
-  world.isOverloaded = true;
+  fixture.isOverloaded = true;
   const load = vi.fn(() => "v");
-  expect((await timed(() => world.items.getOrLoad("a", load))).code).toBe("ok");
-  world.fallback.limiterOf("default").setRate("a", 1000, now());
-  expect((await timed(() => world.items.getOrLoad("b", load))).code).toBe("ORIGIN_BUSY");
+  expect((await timed(() => fixture.items.getOrLoad("a", load))).code).toBe("ok");
+  fixture.fallback.limiterOf("default").setRate("a", 1000, now());
+  expect((await timed(() => fixture.items.getOrLoad("b", load))).code).toBe("ORIGIN_BUSY");
   expect(load).toHaveBeenCalledTimes(1);
 });

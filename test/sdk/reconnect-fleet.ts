@@ -52,7 +52,7 @@ export class VirtualTime {
 }
 
 /** The one-way latency to a node, in milliseconds. */
-const wayMs = 0.5;
+const latencyMs = 0.5;
 const bucketMs = 100;
 
 /** A node, with its connection and request counts per 100 ms. */
@@ -63,7 +63,7 @@ export class SimulatedNode {
   readonly linked = new Set<SimulatedChannel>();
   alive = true;
   /** Whether packets to it are silently dropped. */
-  cutOff = false;
+  partitioned = false;
 
   constructor(address: string) {
     this.address = address;
@@ -73,7 +73,7 @@ export class SimulatedNode {
   disconnect(): void {
     const lost = [...this.linked];
     this.linked.clear();
-    for (const channel of lost) channel.become(connectivityState.IDLE);
+    for (const channel of lost) channel.setState(connectivityState.IDLE);
   }
 }
 
@@ -97,14 +97,14 @@ export class SimulatedChannel {
   getConnectivityState(connects: boolean): connectivityState {
     const state = this.#state;
     if (connects && state === connectivityState.IDLE) {
-      this.become(connectivityState.CONNECTING);
+      this.setState(connectivityState.CONNECTING);
       this.#time.setTimeout(() => {
-        if (this.#node.cutOff) return;
+        if (this.#node.partitioned) return;
         count(this.#node.connections, this.#time.now);
         if (this.#node.alive) this.#node.linked.add(this);
         const { READY, TRANSIENT_FAILURE } = connectivityState;
-        this.become(this.#node.alive ? READY : TRANSIENT_FAILURE);
-      }, wayMs);
+        this.setState(this.#node.alive ? READY : TRANSIENT_FAILURE);
+      }, latencyMs);
     }
     return state;
   }
@@ -113,7 +113,7 @@ export class SimulatedChannel {
     this.#watchers.push({ state, changed });
   }
 
-  become(state: connectivityState): void {
+  setState(state: connectivityState): void {
     this.#state = state;
     const watchers = this.#watchers;
     this.#watchers = [];
@@ -147,7 +147,7 @@ export class SimulatedClient {
     const health = new NodeHealth();
     const make = (address: string): Client => {
       const channel = new SimulatedChannel(nodes.get(address) as SimulatedNode, time);
-      const close = (): void => channel.become(connectivityState.SHUTDOWN);
+      const close = (): void => channel.setState(connectivityState.SHUTDOWN);
       return { getChannel: () => channel, close } as unknown as Client;
     };
     this.#world = world;
@@ -200,7 +200,7 @@ export class SimulatedClient {
     const channel = this.#pool.channel(attempt.address).getChannel();
     const state = channel.getConnectivityState(true);
     if (state === connectivityState.READY) {
-      time.setTimeout(() => this.#arrive(attempt), wayMs);
+      time.setTimeout(() => this.#arrive(attempt), latencyMs);
     } else if (state === connectivityState.TRANSIENT_FAILURE) {
       const error = unsentError(attempt.address, "no connection");
       time.setTimeout(() => attempt.owner.over || attempt.owner.failed(attempt, error));
@@ -242,7 +242,7 @@ export class SimulatedClient {
         if (isServed) owner.answered(attempt, undefined);
         else this.#serve(attempt);
       },
-      isServed ? wayMs : bucketMs,
+      isServed ? latencyMs : bucketMs,
     );
   }
 }

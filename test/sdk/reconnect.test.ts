@@ -121,9 +121,9 @@ it("reconnects in little over two seconds if there is no other node", () => {
 it("reconnects soon after a partition that dropped packets silently", () => {
   const { node, before } = fleet(1, 1500, 10);
   node.alive = true;
-  node.cutOff = true;
+  node.partitioned = true;
   time.passUntil(outageAt + 60_000);
-  node.cutOff = false;
+  node.partitioned = false;
   time.passUntil(outageAt + 73_000);
   expect(node.linked.size).toBe(before.linked);
 });

@@ -42,11 +42,11 @@ const pingAny = async () => undefined;
 
 /** A client in region `us` of a cluster whose only shard has its primary in `eu`. */
 class World {
-  readonly asked: SentRequest[] = [];
+  readonly requests: SentRequest[] = [];
   readonly health = new NodeHealth();
   readonly router = new Router(["eu1:1"], this.health, { region: "us", zone: "" });
   readonly fallback = new Fallback();
-  answer: (sent: SentRequest) => Reply = () => ({ get: { status: Status.MISS, loadStamp: 5 } });
+  respond: (sent: SentRequest) => Reply = () => ({ get: { status: Status.MISS, loadStamp: 5 } });
   now = 1000;
   /** Whether an unresponsive primary responds to a presence check. */
   isBack = false;
@@ -84,7 +84,7 @@ class World {
     const answers = async (address: string) => this.reachable.includes(address);
     this.items = new NamespaceClient("users", text, {
       router,
-      streams: { submit: (attempt) => this.#take(attempt), cancel: () => undefined },
+      streams: { submit: (attempt) => this.#submit(attempt), cancel: () => undefined },
       identities: new IdentitySource(clientId("c")),
       budget: new RetryBudget(),
       reachability: new ClusterReachability({
@@ -109,33 +109,33 @@ class World {
 
   /** Where the requests went since the last check. */
   destinations(): string[] {
-    return this.asked.splice(0).map(({ at }) => at);
+    return this.requests.splice(0).map(({ at }) => at);
   }
 
-  #take(attempt: Attempt): void {
+  #submit(attempt: Attempt): void {
     const request = new FrameWriter();
     const fields = { tag: 0, deadlineMs: 1, epoch: attempt.epoch, ackedUpTo: 0 };
     attempt.operation.write(request, fields);
     const [operation] = cache.v1.SessionRequest.decode(request.written).operations;
     if (operation === undefined) throw new Error("an empty frame");
     const sent = { at: attempt.address, operation };
-    this.asked.push(sent);
+    this.requests.push(sent);
     queueMicrotask(() => {
-      const answer = this.answer(sent);
-      if (answer === "silent") {
+      const reply = this.respond(sent);
+      if (reply === "silent") {
         this.health.silent(attempt.address, this.now, this.now);
         attempt.owner.overdue(attempt);
-      } else if (answer === "cut off") {
+      } else if (reply === "cut off") {
         const { Outcome } = cache.v1.Error;
         const refusal = { code: "NO_PRIMARY", outcome: Outcome.REFUSED, cutOff: true };
         attempt.owner.failed(attempt, errorOfMessage(refusal));
-      } else attempt.owner.answered(attempt, read(attempt, answer));
+      } else attempt.owner.answered(attempt, read(attempt, reply));
     });
   }
 }
 
-function read(attempt: Attempt, answer: cache.v1.SessionResult.$Properties): unknown {
-  const bytes = cache.v1.SessionResult.encode(answer).finish();
+function read(attempt: Attempt, reply: cache.v1.SessionResult.$Properties): unknown {
+  const bytes = cache.v1.SessionResult.encode(reply).finish();
   const reader = new FrameReader();
   const result = new ResultFrame();
   reader.open(Buffer.from(bytes));
@@ -151,10 +151,10 @@ beforeEach(() => vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] }));
 
 it("reads locally as the namespace allows, and from the primary on request", async () => {
   const world = new World("bounded");
-  world.answer = () => hit("v");
+  world.respond = () => hit("v");
   expect(await world.items.get("k")).toBe("v");
   expect(await world.items.getMany(["k", "l"])).toEqual(["v", "v"]);
-  expect(world.asked.map(({ operation }) => operation.get?.readMode)).toEqual(
+  expect(world.requests.map(({ operation }) => operation.get?.readMode)).toEqual(
     Array.from({ length: 3 }, () => Mode.BOUNDED),
   );
   expect(world.destinations()).toEqual(["us1:1", "us1:1", "us1:1"]);
@@ -164,31 +164,31 @@ it("reads locally as the namespace allows, and from the primary on request", asy
 
 it("sends its write positions to replicas for read-your-writes", async () => {
   const world = new World("bounded");
-  world.answer = ({ operation }) => {
+  world.respond = ({ operation }) => {
     return operation.set ? { set: { status: 1, version: 41, achieved: 1 } } : hit("v");
   };
   await world.items.get("k");
   await world.items.set("k", "v");
   await world.items.get("k");
-  const reads = world.asked.flatMap(({ operation }) => operation.get ?? []);
+  const reads = world.requests.flatMap(({ operation }) => operation.get ?? []);
   expect(reads.map(({ atLeast }) => atLeast)).toEqual([0, 41]);
 });
 
 it("provides monotonic reads in session mode", async () => {
   const world = new World("session");
-  world.answer = () => hit("v");
+  world.respond = () => hit("v");
   await world.items.get("k");
   await world.items.get("k");
-  expect(world.asked.map(({ operation }) => operation.get?.atLeast)).toEqual([0, 3]);
+  expect(world.requests.map(({ operation }) => operation.get?.atLeast)).toEqual([0, 3]);
 });
 
 it("takes a load lease from the primary only for keys that the local replica lacks", async () => {
   const world = new World("bounded");
-  world.answer = () => hit("near");
+  world.respond = () => hit("near");
   expect(await world.items.getOrLoad("k", () => "loaded")).toBe("near");
   expect(world.destinations()).toEqual(["us1:1"]);
   const token = Buffer.from([5]);
-  world.answer = ({ operation, at }) => {
+  world.respond = ({ operation, at }) => {
     if (operation.fill) return { fill: { status: 1, version: 6 } };
     const lease = at === "eu1:1" ? { token, stamp: 5, expiresMs: 1000 } : null;
     return { get: { status: Status.MISS, loadStamp: 5, lease } };
@@ -200,7 +200,7 @@ it("takes a load lease from the primary only for keys that the local replica lac
 it("fails writes fast while its region is partitioned, and recovers afterwards", async () => {
   const world = new World("bounded");
   let isCut = true;
-  world.answer = ({ at, operation }) => {
+  world.respond = ({ at, operation }) => {
     if (!isCut) return operation.set ? { set: { status: 1, version: 9, achieved: 1 } } : hit("v");
     return at === "us1:1" ? "cut off" : "silent";
   };
@@ -284,12 +284,12 @@ it("does not mistake a local response for a remote one", async () => {
 it("routes around a dead link until the primary responds again", async () => {
   const world = new World("linearizable", { ap1: "ap" });
   const stored = { set: { status: 1, version: 9, achieved: 1 } };
-  world.answer = ({ at }) => (at === "ap1:1" ? stored : "silent");
+  world.respond = ({ at }) => (at === "ap1:1" ? stored : "silent");
   await world.items.set("k", "v");
   expect(world.destinations()).toEqual(expect.arrayContaining(["eu1:1", "ap1:1"]));
   for (let turn = 0; turn < 3; turn++) await world.items.set("k", "v");
   expect(world.destinations()).toEqual(["ap1:1", "ap1:1", "ap1:1"]);
-  world.answer = () => stored;
+  world.respond = () => stored;
   world.isBack = true;
   world.now += 1500;
   await world.items.set("k", "v");
@@ -301,7 +301,7 @@ it("routes around a dead link until the primary responds again", async () => {
 it("keeps the detour for infrequent calls, and drops it once the link is back", async () => {
   const world = new World("bounded", { ap1: "ap" });
   world.reachable = ["ap1:1"];
-  world.answer = ({ at, operation }) => {
+  world.respond = ({ at, operation }) => {
     if (at !== "ap1:1") return at === "us1:1" ? "cut off" : "silent";
     return operation.set ? { set: { status: 1, version: 9, achieved: 1 } } : hit("v");
   };
@@ -317,18 +317,18 @@ it("keeps the detour for infrequent calls, and drops it once the link is back", 
     expect(world.destinations()).toEqual(["us1:1", "ap1:1", "ap1:1"]);
   }
   // The link recovers, and only local reads follow. Then the whole region is partitioned.
-  [world.isBack, world.reachable, world.answer] = [true, [], () => hit("v")];
+  [world.isBack, world.reachable, world.respond] = [true, [], () => hit("v")];
   world.now += 30_000;
   await world.items.get("k");
   await vi.advanceTimersByTimeAsync(0);
-  world.answer = ({ at }) => (at === "us1:1" ? "cut off" : "silent");
+  world.respond = ({ at }) => (at === "us1:1" ? "cut off" : "silent");
   await expect(world.items.get("k")).rejects.toMatchObject({ code: "NO_PRIMARY" });
   expect(world.destinations()).toEqual(["us1:1", "us1:1"]);
 });
 
 it("asks its own region about partitions after a remote node times out", async () => {
   const world = new World("bounded", { eu2: "eu", eu3: "eu" });
-  world.answer = ({ at }) => (at === "us1:1" ? "cut off" : "silent");
+  world.respond = ({ at }) => (at === "us1:1" ? "cut off" : "silent");
   await expect(world.items.set("k", "v")).rejects.toMatchObject({ code: "INDETERMINATE" });
   expect(world.destinations()).toEqual(["eu1:1", "us1:1"]);
   await expect(world.items.set("k", "v")).rejects.toMatchObject({ code: "NO_PRIMARY" });
@@ -337,7 +337,7 @@ it("asks its own region about partitions after a remote node times out", async (
 
 it("sends no remote read once all local nodes have reported a partition", async () => {
   const world = new World("bounded", { us2: "us", ap1: "ap" });
-  world.answer = ({ at }) => (at.startsWith("us") ? "cut off" : "silent");
+  world.respond = ({ at }) => (at.startsWith("us") ? "cut off" : "silent");
   // Each read is rejected once before any of them retries.
   const reads = Array.from({ length: 8 }, () => world.items.get("k").catch(({ code }) => code));
   await vi.advanceTimersByTimeAsync(900);
@@ -366,7 +366,7 @@ it("stops waiting for a remote read once its region is known to be partitioned",
 
 it("keeps fallback-loaded values only for the staleness that readers accept", async () => {
   const world = new World("bounded");
-  world.answer = () => "cut off";
+  world.respond = () => "cut off";
   world.health.silent("eu1:1", world.now, world.now);
   const loader = vi.fn(() => "loaded");
   await world.items.getOrLoad("k", loader);

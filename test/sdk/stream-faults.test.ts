@@ -14,7 +14,7 @@ const faults = 14;
 const timeoutMs = 900;
 
 /** The results of the increments of one counter. */
-type Tally = { done: number; doubtful: number; readonly sums: number[] };
+type Tally = { done: number; unknown: number; readonly sums: number[] };
 
 it("settles every operation once, by its deadline, with an accurate outcome", async () => {
   const random = new Random(Number(process.env["SEED"] ?? 1));
@@ -24,7 +24,7 @@ it("settles every operation once, by its deadline, with an accurate outcome", as
   const items = client.namespace("default", { codec: text });
   const tallies = Array.from(
     { length: counters },
-    (): Tally => ({ done: 0, doubtful: 0, sums: [] }),
+    (): Tally => ({ done: 0, unknown: 0, sums: [] }),
   );
   let over = false;
   let longestMs = 0;
@@ -38,7 +38,7 @@ it("settles every operation once, by its deadline, with an accurate outcome", as
         tally.sums.push(value);
       } catch (error) {
         expect(error).toBeInstanceOf(CacheError);
-        if ((error as CacheError).outcome === "indeterminate") tally.doubtful++;
+        if ((error as CacheError).outcome === "indeterminate") tally.unknown++;
       }
       longestMs = Math.max(longestMs, performance.now() - startedAt);
       await new Promise((resolve) => setTimeout(resolve, 2));
@@ -59,11 +59,11 @@ it("settles every operation once, by its deadline, with an accurate outcome", as
   over = true;
   await load;
   expect(longestMs).toBeLessThanOrEqual(timeoutMs + 100);
-  for (const [at, { done, doubtful, sums }] of tallies.entries()) {
+  for (const [at, { done, unknown, sums }] of tallies.entries()) {
     const total = Number((await items.get(`n${at}`)) ?? 0);
     expect(new Set(sums).size, "every sum is returned once").toBe(sums.length);
     expect(total).toBeGreaterThanOrEqual(done);
-    expect(total).toBeLessThanOrEqual(done + doubtful);
+    expect(total).toBeLessThanOrEqual(done + unknown);
   }
   expect(tallies.reduce((sum, { done }) => sum + done, 0)).toBeGreaterThan(workers);
 });

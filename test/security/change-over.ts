@@ -21,7 +21,7 @@ const workers = 16;
 /** Long enough for nodes to reload their TLS files, which they check once a second. */
 const readMs = 2500;
 
-const say = (text: string): void => void process.stdout.write(`${text}\n`);
+const print = (text: string): void => void process.stdout.write(`${text}\n`);
 
 /** An application that reads and writes until it is stopped. */
 class Application {
@@ -62,8 +62,8 @@ class Application {
     this.#isOver = true;
     await this.#work;
     await this.#client.close();
-    say(`${this.#name}: ${this.#operations} operations, ${this.#errors.length} errors`);
-    for (const error of this.#errors.slice(0, 10)) say(`  ${error}`);
+    print(`${this.#name}: ${this.#operations} operations, ${this.#errors.length} errors`);
+    for (const error of this.#errors.slice(0, 10)) print(`  ${error}`);
     return this.#errors.length;
   }
 }
@@ -87,14 +87,14 @@ async function main(): Promise<number> {
   const [cert, key] = [join(folder, "admin.pem"), join(folder, "admin.key")];
 
   await using cluster = await MixedCluster.start({ build: home, shards: 16 });
-  await cluster.untilWhole();
+  await cluster.untilHealthy();
   const { endpoints } = cluster;
-  say("without security");
+  print("without security");
   const old = await Application.start("plain", { endpoints, tls: false });
 
   for (const node of nodes) {
     await cluster.replace(node, home, [...flagsOf(node), "--tls-optional"]);
-    say(`${node} takes both`);
+    print(`${node} takes both`);
   }
   await cluster.use(new CacheClient({ endpoints, tls: { ca, cert, key } }));
   const { users } = cluster.client.admin;
@@ -105,7 +105,7 @@ async function main(): Promise<number> {
 
   for (const node of nodes) {
     await cluster.replace(node, home, flagsOf(node));
-    say(`${node} demands credentials`);
+    print(`${node} demands credentials`);
   }
 
   await renewAuthority(folder, days);
@@ -115,12 +115,12 @@ async function main(): Promise<number> {
   const before = id;
   ({ id, token } = await users.newToken("shop"));
   await users.revoke("shop", { tokens: [before] });
-  say(`token ${id} replaces ${before}`);
+  print(`token ${id} replaces ${before}`);
   retireAuthorities(folder);
   await delay(readMs);
   for (const node of nodes) {
     await cluster.replace(node, home, flagsOf(node));
-    say(`${node} has only the new authority`);
+    print(`${node} has only the new authority`);
   }
   errors += await shop.stop();
   return errors;

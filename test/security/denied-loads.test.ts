@@ -110,8 +110,8 @@ it("a lock lost through revoked access reports the cause", async () => {
   const denial = new CacheError("UNAUTHENTICATED", "the token was revoked");
   const granted = [{ fence: 1, ahead: 0, heldMs: 0 }];
   const run = async (): Promise<unknown> => granted.pop() ?? Promise.reject(denial);
-  const ask = { namespace: "locks", run } as RequestSender;
+  const sender = { namespace: "locks", run } as RequestSender;
   const work = ({ signal }: { readonly signal: AbortSignal }) => once(signal, "abort");
-  const call = new LockCall(ask, "job", { ttlMs: 900, waitMs: 0, signal: undefined });
+  const call = new LockCall(sender, "job", { ttlMs: 900, waitMs: 0, signal: undefined });
   await expect(call.run(work)).rejects.toMatchObject({ code: "CONFLICT", cause: denial });
 });

@@ -20,13 +20,13 @@ import { SecureChannels } from "../../src/sdk/call/secure-channel.js";
 import { connect } from "../../src/sdk/index.js";
 import { DialedStream } from "../../src/stream/dialed-stream.js";
 import { eventually } from "../eventually.js";
-import { Strangers } from "../fuzz/doors/strangers.js";
+import { FuzzClients } from "../fuzz/doors/fuzz-clients.js";
 import {
   Authority,
   clientAs,
   pageAs,
   type SecureNode,
-  type Shown,
+  type ClientAuth,
   startSecureNode,
 } from "./secure-node.js";
 
@@ -111,7 +111,7 @@ const pathOf = (name: string): string => {
 };
 
 /** Parses the documented table of which callers have each kind of access. */
-function documented(): { door: string; allowed: Record<string, boolean> }[] {
+function documented(): { access: string; allowed: Record<string, boolean> }[] {
   const page = readFileSync(new URL("../../docs/operations/security.md", import.meta.url), "utf8");
   const lines = page.split("\n");
   const first = lines.findIndex((line) => line.startsWith("| Access |"));
@@ -120,13 +120,13 @@ function documented(): { door: string; allowed: Record<string, boolean> }[] {
       .split("|")
       .slice(1, -1)
       .map((one) => one.trim());
-  const [, ...who] = cells(lines[first] ?? "");
+  const [, ...columns] = cells(lines[first] ?? "");
   const end = lines.indexOf("", first);
   return lines.slice(first + 2, end).map((line) => {
-    const [door = "", ...responses] = cells(line);
+    const [access = "", ...responses] = cells(line);
     return {
-      door,
-      allowed: Object.fromEntries(who.map((one, at) => [one, responses[at] === "yes"])),
+      access,
+      allowed: Object.fromEntries(columns.map((one, at) => [one, responses[at] === "yes"])),
     };
   });
 }
@@ -134,7 +134,7 @@ function documented(): { door: string; allowed: Record<string, boolean> }[] {
 let secure: SecureNode;
 let foreign: Authority;
 /** The credentials of each kind of caller, and the column with its rights. */
-const callers = new Map<string, { readonly column: string; readonly shown: Shown }>();
+const callers = new Map<string, { readonly column: string; readonly auth: ClientAuth }>();
 
 beforeAll(async () => {
   secure = await startSecureNode();
@@ -145,25 +145,25 @@ beforeAll(async () => {
   const add = async (column: string, role: "reader" | "writer" | "operator", on: string) => {
     const name = column.replace(" ", "-");
     await users.create(name, [{ role, namespaces: on }]);
-    callers.set(column, { column, shown: { token: (await users.newToken(name)).token } });
+    callers.set(column, { column, auth: { token: (await users.newToken(name)).token } });
   };
-  callers.set("anonymous", { column: "anonymous", shown: {} });
+  callers.set("anonymous", { column: "anonymous", auth: {} });
   await add("other reader", "reader", "others");
   await add("reader", "reader", "ord*");
   await add("writer", "writer", "orders");
   await add("operator", "operator", "*");
   const column = "anonymous";
   const expiring = await users.newToken("writer", { expiresAt: 1 });
-  callers.set("an expired token", { column, shown: { token: expiring.token } });
+  callers.set("an expired token", { column, auth: { token: expiring.token } });
   const revoked = await users.newToken("writer");
   await users.revoke("writer", { tokens: [revoked.id] });
-  callers.set("a revoked token", { column, shown: { token: revoked.token } });
+  callers.set("a revoked token", { column, auth: { token: revoked.token } });
   const foreignUser = await foreign.issue({ kind: "user", name: "admin" });
-  callers.set("a certificate of another authority", { column, shown: { cert: foreignUser } });
+  callers.set("a certificate of another authority", { column, auth: { cert: foreignUser } });
   const admins = await authority.issue({ kind: "user", name: "admin" });
-  callers.set("admin", { column: "admin", shown: { cert: admins } });
+  callers.set("admin", { column: "admin", auth: { cert: admins } });
   const node = await authority.issue({ kind: "node", name: "n2", hosts: [] });
-  callers.set("the certificate of another node", { column: "node", shown: { cert: node } });
+  callers.set("the certificate of another node", { column: "node", auth: { cert: node } });
 });
 
 afterAll(async () => {
@@ -217,7 +217,7 @@ function passes(client: Client, method: Method): Promise<boolean> {
 }
 
 /** The same check for a raw socket stream. */
-function passesAsFrames({ token, cert }: Shown, method: Method): Promise<boolean> {
+function passesAsFrames({ token, cert }: ClientAuth, method: Method): Promise<boolean> {
   const { address } = secure.node;
   const channels = new SecureChannels({ tls: { ca: secure.authority.ca, ...cert }, token });
   return new Promise((resolve, reject) => {
@@ -243,8 +243,8 @@ function passesAsFrames({ token, cert }: Shown, method: Method): Promise<boolean
 it("commands over HTTP need the same permissions as elsewhere", async () => {
   const { node, authority } = secure;
   const send = async (name: string, command: string) => {
-    const { shown } = callers.get(name) ?? { shown: {} };
-    return (await pageAs(node.httpAddress, authority.ca, `/db/30/${command}`, shown)).status;
+    const { auth } = callers.get(name) ?? { auth: {} };
+    return (await pageAs(node.httpAddress, authority.ca, `/db/30/${command}`, auth)).status;
   };
   expect([await send("writer", "set/k/v"), await send("writer", "get/k")]).toEqual([200, 200]);
   expect([await send("reader", "get/k"), await send("reader", "set/k/w")]).toEqual([200, 403]);
@@ -253,7 +253,7 @@ it("commands over HTTP need the same permissions as elsewhere", async () => {
   expect(await send("a revoked token", "get/k")).toBe(401);
   // A browser would also send the client certificate on cross-site requests.
   expect(await send("admin", "set/k/w")).toBe(401);
-  const { token = "" } = callers.get("writer")?.shown ?? {};
+  const { token = "" } = callers.get("writer")?.auth ?? {};
   const inAddress = `/db/30/get/k?_token=${token}`;
   expect((await pageAs(node.httpAddress, authority.ca, inAddress, {})).text).toBe('{"result":"v"}');
 });
@@ -262,7 +262,7 @@ it("a memory report shows only the keys and namespaces that the user may see", a
   const { node, authority, admin } = secure;
   await admin.namespace("orders").set("order:4711", utf8("1"), { tags: ["customer"] });
   const send = async (name: string, request: { namespace?: string; prefix?: string }) => {
-    const credentials: Shown = callers.get(name)?.shown ?? {};
+    const credentials: ClientAuth = callers.get(name)?.auth ?? {};
     const tls = { ca: authority.ca };
     await using client = await connect({
       endpoints: [node.address],
@@ -297,12 +297,12 @@ describe("every gRPC method", () => {
     expect(listed.filter((path) => accessRuleOf(path) === undefined)).toEqual([]);
   });
 
-  it.each(documented())("admits only authorized callers: $access", async ({ door, allowed }) => {
-    const paths = (listeners[door] ?? []).map(pathOf).filter((path) => methods.has(path));
+  it.each(documented())("admits only authorized callers: $access", async ({ access, allowed }) => {
+    const paths = (listeners[access] ?? []).map(pathOf).filter((path) => methods.has(path));
     expect(paths.length).toBeGreaterThan(0);
     const results: string[] = [];
-    for (const [name, { column, shown }] of callers) {
-      const client = clientAs(secure.node.address, secure.authority.ca, shown);
+    for (const [name, { column, auth }] of callers) {
+      const client = clientAs(secure.node.address, secure.authority.ca, auth);
       for (const path of paths) {
         const method = methods.get(path);
         if (method === undefined) continue;
@@ -319,14 +319,10 @@ it("the frame protocol admits the same callers as gRPC, and only to its two stre
   const rows = documented();
   for (const name of ["CacheService/Session", "PeerService/Exchange", "CacheService/Get"]) {
     const method = methods.get(pathOf(name)) as Method;
-    const row = rows.find(({ door }) => listeners[door]?.includes(name));
-    for (const [caller, { column, shown }] of callers) {
+    const row = rows.find(({ access }) => listeners[access]?.includes(name));
+    for (const [caller, { column, auth }] of callers) {
       const isAllowed = method.requestStream && row?.allowed[column];
-      expect([name, caller, await passesAsFrames(shown, method)]).toEqual([
-        name,
-        caller,
-        isAllowed,
-      ]);
+      expect([name, caller, await passesAsFrames(auth, method)]).toEqual([name, caller, isAllowed]);
     }
   }
 });
@@ -334,7 +330,7 @@ it("the frame protocol admits the same callers as gRPC, and only to its two stre
 it("a request stream denies a reader's writes on every code path", async () => {
   const { node, authority, admin } = secure;
   await admin.admin.createNamespace("ordinary", { max_bytes: "16mb" });
-  const token = callers.get("reader")?.shown.token ?? "";
+  const token = callers.get("reader")?.auth.token ?? "";
   const tls = { ca: authority.ca };
   await using reader = await connect({ endpoints: [node.address], tls, token });
   await admin.namespace("ordinary").set("k", utf8("1"));
@@ -356,13 +352,13 @@ it("a request stream denies a reader's writes on every code path", async () => {
 it("every HTTP route admits only authorized callers", async () => {
   const rows = documented();
   for (const path of Object.keys(pages)) {
-    const row = rows.find(({ door }) => door.includes(`\`${path}\``));
-    for (const [name, { column, shown }] of callers) {
+    const row = rows.find(({ access }) => access.includes(`\`${path}\``));
+    for (const [name, { column, auth }] of callers) {
       const { status: code } = await pageAs(
         secure.node.httpAddress,
         secure.authority.ca,
         path,
-        shown,
+        auth,
       );
       expect([path, name, code !== 401 && code !== 403]).toEqual([
         path,
@@ -381,13 +377,13 @@ it(`keeps serving after 100 unauthenticated clients send garbage (seed ${seed})`
   const { node, authority } = secure;
   const certificate = await authority.issue({ kind: "node", name: "n2", hosts: [] });
   const { address, httpAddress } = node;
-  await new Strangers(seed, { address, httpAddress, ...certificate }).visit(100);
+  await new FuzzClients(seed, { address, httpAddress, ...certificate }).run(100);
   expect(Buffer.from((await items.get("k")) ?? [])).toEqual(Buffer.from("v"));
 });
 
 it("lists, topology and metrics name only the namespaces that a user may see", async () => {
   const { node, authority } = secure;
-  const credentials = callers.get("other reader")?.shown ?? {};
+  const credentials = callers.get("other reader")?.auth ?? {};
   const { text } = await pageAs(node.httpAddress, authority.ca, "/metrics", credentials);
   expect(text).toContain("holdfast_raft_term");
   expect(text).not.toContain('namespace="');

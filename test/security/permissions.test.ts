@@ -26,12 +26,12 @@ const cases = allCommands.flatMap((command) => {
   if (forms.length === 0 || arity === -1) forms.push({ head: [name], count: arity });
   return forms.map(({ head, count }) => {
     const args = Array.from({ length: Math.abs(count) - head.length }, () => "x");
-    const words = name === "select" ? [name, "0"] : [...head, ...args];
+    const argv = name === "select" ? [name, "0"] : [...head, ...args];
     return {
       name: head.join("|"),
       command,
-      words,
-      needs: permissionOf(command, words.map(bytesOf)),
+      argv,
+      needs: permissionOf(command, argv.map(bytesOf)),
     };
   });
 });
@@ -141,7 +141,7 @@ describe.each(["proxy", "cluster"] as const)("over the %s port", (port) => {
     for (const one of cases.toSorted((a, b) => +(a.name === "quit") - +(b.name === "quit"))) {
       // Without arguments HELLO reports the missing credentials itself.
       if (one.name === "hello" && !tokens.has(who)) continue;
-      const reply = await client.call(...one.words);
+      const reply = await client.call(...one.argv);
       if (isDenial(reply) === expected(who, one) && one.name !== "hello")
         wrong.push(`${one.name}: ${reply}`);
       await reset(client, who, one);
@@ -164,7 +164,7 @@ describe.each(["proxy", "cluster"] as const)("over the %s port", (port) => {
         const isDenied = !expected(who, one);
         const end = isDenied ? "EXEC" : "DISCARD";
         const [, queued, ended] = await client
-          .pipeline([["MULTI"], ["PING"], one.words, [end]])
+          .pipeline([["MULTI"], ["PING"], one.argv, [end]])
           .then((all) => all.slice(1));
         const isCorrect =
           isDenial(queued) === isDenied && `${ended}`.startsWith(isDenied ? "-EXECABORT" : "OK");
@@ -177,7 +177,7 @@ describe.each(["proxy", "cluster"] as const)("over the %s port", (port) => {
 
 describe("over HTTP", () => {
   /** Commands that need a connection are rejected, and SELECT fails its whole pipeline. */
-  const carried = cases.filter(({ name, command }) => {
+  const supported = cases.filter(({ name, command }) => {
     const needsConnection = isClientCommand(command) && (command.pushes || command.isImmediate);
     return (
       !needsConnection &&
@@ -190,17 +190,17 @@ describe("over HTTP", () => {
     const all = await cluster.http(
       token,
       "/pipeline",
-      carried.map(({ words }) => words),
+      supported.map(({ argv }) => argv),
     );
     const replies = (await json(all)) as { error?: string }[];
     const wrong: string[] = [];
-    for (const [at, one] of carried.entries()) {
+    for (const [at, one] of supported.entries()) {
       const denied = [all.statusCode === 401 || isDenial(replies[at]?.error)];
       // Data commands share two permissions, so one of each is enough for the other forms.
       if (isClientCommand(one.command) || ["get", "set"].includes(one.name)) {
         for (const [path, body] of [
-          [`/${one.words.join("/")}`],
-          ["/multi-exec", [one.words]],
+          [`/${one.argv.join("/")}`],
+          ["/multi-exec", [one.argv]],
         ] as const) {
           const response = await cluster.http(token, path, body);
           await text(response);
@@ -281,7 +281,7 @@ it("lets no command of one tenant read or change another tenant's state", async 
     ["SELECT", 0],
   ]);
   const blocked = shop.call("BLPOP", `${secret}-jobs`, 0);
-  const pointed = [
+  const targeted = [
     ...[
       ["CLIENT", "LIST", "ID", `${id}`],
       ["CLIENT", "UNBLOCK", `${id}`],
@@ -305,7 +305,7 @@ it("lets no command of one tenant read or change another tenant's state", async 
       const usual = cases.filter(
         ({ command }) => !(isClientCommand(command) && (command.pushes || command.isImmediate)),
       );
-      const replies = await client.pipeline([...usual.map(({ words }) => words), ...pointed]);
+      const replies = await client.pipeline([...usual.map(({ argv }) => argv), ...targeted]);
       expect(JSON.stringify(replies)).not.toMatch(/secret-of-shop|db20:/);
       const counts = await client.pipeline([
         ["PUBSUB", "NUMSUB", secret],

@@ -114,8 +114,8 @@ describe("a node refuses", () => {
 
 describe("a node detects that peers could not connect", () => {
   it("with a client-only or server-only certificate", async () => {
-    using whole = await TlsMaterial.open(pair);
-    expect(whole.defect).toBeUndefined();
+    using valid = await TlsMaterial.open(pair);
+    expect(valid.defect).toBeUndefined();
     const own = await authority.issue({ kind: "user", name: "ann" });
     using material = await TlsMaterial.open({ ...pair, ...own });
     expect(material.defect).toContain(`${own.cert} lacks the extended key usage serverAuth`);

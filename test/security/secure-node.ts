@@ -24,9 +24,9 @@ export class Authority implements Disposable {
   readonly folder = mkdtempSync(join(tmpdir(), "holdfast-certs-"));
 
   static async make(): Promise<Authority> {
-    const made = new Authority();
-    await initAuthority(made.folder, 10);
-    return made;
+    const authority = new Authority();
+    await initAuthority(authority.folder, 10);
+    return authority;
   }
 
   get ca(): string {
@@ -52,7 +52,7 @@ export class Authority implements Disposable {
 }
 
 /** The credentials of a caller. */
-export type Shown = {
+export type ClientAuth = {
   readonly token?: string;
   readonly cert?: { readonly cert: string; readonly key: string };
 };
@@ -85,7 +85,7 @@ export async function startSecureNode(flags: Record<string, string> = {}): Promi
 }
 
 /** A generic gRPC client that does not use the SDK. */
-export function clientAs(address: string, ca: string, { token, cert }: Shown): Client {
+export function clientAs(address: string, ca: string, { token, cert }: ClientAuth): Client {
   const read = (path: string | undefined): Buffer | null => (path ? readFileSync(path) : null);
   let secured: ChannelCredentials = credentials.createSsl(
     read(ca),
@@ -106,7 +106,7 @@ export function pageAs(
   address: string,
   ca: string,
   path: string,
-  { token, cert }: Shown,
+  { token, cert }: ClientAuth,
 ): Promise<{ status: number; text: string }> {
   const headers = token === undefined ? {} : { authorization: `Bearer ${token}` };
   const own = cert && { cert: readFileSync(cert.cert), key: readFileSync(cert.key) };

@@ -5,7 +5,7 @@ import { Agent, request } from "node:https";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { connect } from "node:tls";
-import { spokenVersions } from "../../src/model/cluster-version.js";
+import { supportedVersions } from "../../src/model/cluster-version.js";
 import type { Role } from "../../src/model/user.js";
 import { readNodeConfig } from "../../src/server/config/node-config.js";
 import { withClusterVoters } from "../../src/server/node/join-cluster.js";
@@ -44,7 +44,7 @@ async function startNodes() {
   });
   const nodes = [first.node.running.node, second.node];
   await until("the newest cluster version", () =>
-    nodes.every(({ state }) => state.clusterVersion === spokenVersions.newest),
+    nodes.every(({ state }) => state.clusterVersion === supportedVersions.newest),
   );
   const stop = async () => {
     await second.stop();

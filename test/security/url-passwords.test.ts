@@ -61,7 +61,7 @@ async function outputOf(action: () => unknown): Promise<string> {
 }
 
 const origin = (fields: object) => originSettings({ cache, ...fields } as OriginOptions);
-const targetOf = (front: TargetOptions) => purgeSettings({ cache, purge: [front] }).targets[0];
+const targetOf = (target: TargetOptions) => purgeSettings({ cache, purge: [target] }).targets[0];
 const signal = new AbortController().signal;
 
 describe("a password in an HTTP URL", () => {
@@ -71,9 +71,9 @@ describe("a password in an HTTP URL", () => {
       return sourcesOf(settings, undefined).get("shop")?.load("k", signal);
     },
     "a purge target": async (varnish) => {
-      const front = targetOf({ varnish, by: "xkey" });
-      expect(front?.name).toBe(`varnish http://${host}`);
-      await front?.purge(["k"], signal);
+      const target = targetOf({ varnish, by: "xkey" });
+      expect(target?.name).toBe(`varnish http://${host}`);
+      await target?.purge(["k"], signal);
     },
     "Fastly's API": (api) => targetOf({ fastly: "s", token: "t", api })?.purge(["k"], signal),
     "the client for fetch": (url) =>
@@ -137,7 +137,7 @@ describe("a mistyped URL", () => {
     return `${out}${err}`;
   };
   const tables = { users: { namespace: "users", key: "{id}" } };
-  const places: Readonly<Record<string, (url: string) => unknown>> = {
+  const inputs: Readonly<Record<string, (url: string) => unknown>> = {
     "the URL of a service": (url) => origin({ services: { shop: { url } } }),
     "the name of a service": (url) => origin({ services: { [url]: {} } }),
     postgres: (postgres) => origin({ postgres, tables }),
@@ -169,7 +169,7 @@ describe("a mistyped URL", () => {
     "cachectl import": (url) => run("import", url, "--endpoints", host, "--timeout", "1ms"),
   };
 
-  it.each(Object.entries(places))("shows no password as %s", async (_, use) => {
+  it.each(Object.entries(inputs))("shows no password as %s", async (_, use) => {
     for (const url of urls) expect(await outputOf(() => use(url)), url).not.toMatch(/kiwi|plum/);
   });
 

@@ -14,7 +14,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { spokenVersions } from "../../src/model/cluster-version.js";
+import { supportedVersions } from "../../src/model/cluster-version.js";
 import { nodeId } from "../../src/model/ids.js";
 import { recoverStore } from "../../src/server/node/recover-store.js";
 import { cachectl, cachectlJson } from "../cli/run-cachectl.js";
@@ -41,7 +41,7 @@ describe("cachectl cluster", () => {
     await eventually(async () => {
       const { json } = await cachectlJson([...at, "get"]);
       expect(json).toEqual({
-        version: spokenVersions.newest,
+        version: supportedVersions.newest,
         nextVersion: null,
         nextVersionWaitsFor: [],
         settings: {
@@ -78,7 +78,7 @@ describe("cachectl cluster", () => {
     const { code, out } = await cachectl([...at, "upgrade"]);
     expect([code, out]).toEqual([
       0,
-      `The cluster is at version ${spokenVersions.newest}, the newest its nodes support.\n`,
+      `The cluster is at version ${supportedVersions.newest}, the newest its nodes support.\n`,
     ]);
   });
 });

@@ -19,7 +19,7 @@ function nodeWith(facts: object) {
     ...facts,
   };
   const { leader: _, ...fixed } = state;
-  const outside = new ExclusionDetector({
+  const detector = new ExclusionDetector({
     ...fixed,
     get leader() {
       return state.leader;
@@ -42,7 +42,7 @@ function nodeWith(facts: object) {
       now += 1000;
       tick(now);
     }
-    return outside.isSure;
+    return detector.isExcluded;
   };
   return { state, pass };
 }

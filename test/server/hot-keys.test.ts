@@ -50,13 +50,13 @@ it("is listed, counted without its name, and hinted to clients that opt in", asy
   const { fence } = await node.call("CacheService.Get", { namespace: "default", key });
   const { epoch } = fence as { epoch: number };
   const hint = { hot: true, hot_ms: 30_000 };
-  const quick = { tag: 1, get: { namespace: "default", key, epoch } };
+  const fastPath = { tag: 1, get: { namespace: "default", key, epoch } };
   const general = { tag: 2, get: { namespace: "default", key, read_mode: "ANY" } };
-  expect(await resultsOf({ takes_hints: true, operations: [] }, quick, general)).toMatchObject([
+  expect(await resultsOf({ takes_hints: true, operations: [] }, fastPath, general)).toMatchObject([
     { get: hint },
     { get: hint },
   ]);
-  const plain = await resultsOf({ operations: [] }, quick, general);
+  const plain = await resultsOf({ operations: [] }, fastPath, general);
   for (const { get } of plain) expect(get).toMatchObject({ hot: false, hot_ms: 0 });
 });
 

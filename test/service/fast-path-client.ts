@@ -21,7 +21,7 @@ export function listener() {
   const meter = new RequestMeter(() => true);
   const plain = new FastPath(node as never, meter.door("redis"));
   const { item, result } = plain;
-  const about = (namespace: string, value = "") => {
+  const routeFor = (namespace: string, value = "") => {
     item.point(viewOf(utf8(`k${value}`)), 0, 1);
     Object.assign(item, { valueAt: 1, valueEnd: 1 + value.length });
     return plain.routeOf(namespace) as FastPathRoute;
@@ -32,9 +32,10 @@ export function listener() {
     plain,
     meter,
     get: (namespace = "loose", at = 0) =>
-      plain.read(about(namespace), at, false) && (result.isHit ? fromUtf8(result.value) : "miss"),
+      plain.read(routeFor(namespace), at, false) &&
+      (result.isHit ? fromUtf8(result.value) : "miss"),
     set: (value: string, namespace = "loose", mayWait = false) =>
-      plain.write(about(namespace, value), 0, mayWait) !== undefined,
+      plain.write(routeFor(namespace, value), 0, mayWait) !== undefined,
     configure: (config: Partial<NamespaceConfig>) => {
       const namespaces = [...state.namespaces].map(
         ([name, one]) => [name, { ...one, config: { ...one.config, ...config } }] as const,

@@ -3,13 +3,13 @@ import { expect, it } from "vitest";
 import { setRequest } from "../../jepsen-like/scenarios/directed/parts.js";
 import { step } from "../../jepsen-like/scenarios/directed/steps.js";
 import { message } from "../../src/base/shape.js";
-import { spokenVersions } from "../../src/model/cluster-version.js";
+import { supportedVersions } from "../../src/model/cluster-version.js";
 import { dataRequest } from "../../src/model/data-request.js";
 import { epoch } from "../../src/model/ids.js";
 import { forwardFormatOf, forwardFormats } from "../../src/service/forward.js";
 
 it.each([setRequest("k", "v"), step("LPOP k")])("omits no field of a $kind request", (request) => {
-  const newest = message(dataRequest, undefined, spokenVersions.newest);
+  const newest = message(dataRequest, undefined, supportedVersions.newest);
   const forwarded = message(dataRequest, undefined, forwardFormats.length);
   expect(forwarded.encode(request)).toEqual(newest.encode(request));
 });

@@ -54,7 +54,7 @@ function region() {
   const request: GetRequest = { kind: "get", namespace: "n", key: utf8("k"), readMode: "bounded" };
   const ask = (): string | undefined => {
     let answered: GetReply | undefined;
-    requester.ask(nodeId("n2"), request, instant(100), (reply) => {
+    requester.read(nodeId("n2"), request, instant(100), (reply) => {
       if (reply?.kind === "get") answered = reply;
     });
     return answered?.status;
@@ -93,9 +93,9 @@ it("tries another local node while the first is unresponsive", () => {
   const reads = new NearbyReads(node as never, {} as ReplicaReads);
   const request: GetRequest = { kind: "get", namespace: "n", key: utf8("k"), readMode: "any" };
   expect(reads.neighbourFor(request, held)).toBe("n1");
-  reads.ask(first.node, request, instant(100), () => undefined);
+  reads.read(first.node, request, instant(100), () => undefined);
   expect(reads.neighbourFor(request, held)).toBe("n2");
-  reads.ask(second.node, request, instant(100), () => undefined);
+  reads.read(second.node, request, instant(100), () => undefined);
   expect(reads.neighbourFor(request, held), "the primary responds").toBeUndefined();
   now = 1000;
   expect(reads.neighbourFor(request, held)).toBe("n1");

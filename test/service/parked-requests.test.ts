@@ -47,8 +47,8 @@ const map = shardMapOf({ ...initialControlState, shards: [shard], mapVersion: ma
 function setUp() {
   let now: Instant = instant(0);
   let tick = (): void => undefined;
-  const line = { isUp: false, calls: 0 };
-  const answered: Executed[] = [];
+  const link = { isUp: false, calls: 0 };
+  const results: Executed[] = [];
   const clock = { now: () => now, wall: () => 0 };
   const identity = { unique: () => "0".repeat(32) };
   const calls: PeerCalls = new PeerCalls({
@@ -58,8 +58,8 @@ function setUp() {
       onLoss: () => undefined,
       factsOf: () => undefined,
       send: (to, _lane, { payload }: PeerMessage) => {
-        line.calls++;
-        if (!line.isUp) return false;
+        link.calls++;
+        if (!link.isUp) return false;
         const error = new CacheError("UNKNOWN_NAMESPACE", "the owner has answered");
         const response = forwardResponse.encode({ ok: false, error, shard: undefined });
         const id = new Reader(payload).varint();
@@ -91,7 +91,7 @@ function setUp() {
   const get = (key: string, caller?: Caller): void => {
     const request = { kind: "get", namespace: "n", key: utf8(key), readMode: undefined } as const;
     const options = { deadline: instant(5000), mayForward: true, epoch: 0, caller };
-    service.execute(request, options, (executed) => answered.push(executed));
+    service.execute(request, options, (executed) => results.push(executed));
   };
   const ticks = async (count: number): Promise<void> => {
     for (let i = 0; i < count; i++) {
@@ -100,31 +100,31 @@ function setUp() {
       await Promise.resolve();
     }
   };
-  return { line, answered, get, ticks };
+  return { link, results, get, ticks };
 }
 
 it("probes a lost owner once per tick, and resumes all waiters when it responds", async () => {
-  const { line, answered, get, ticks } = setUp();
+  const { link, results, get, ticks } = setUp();
   for (let i = 0; i < 1000; i++) get(`k${i}`);
   // The first request detected the failure; the others just wait.
-  expect(line.calls).toBe(1);
+  expect(link.calls).toBe(1);
   await ticks(20);
-  expect(line.calls).toBeLessThanOrEqual(21);
-  expect(answered).toHaveLength(0);
-  line.isUp = true;
+  expect(link.calls).toBeLessThanOrEqual(21);
+  expect(results).toHaveLength(0);
+  link.isUp = true;
   await ticks(4);
-  expect(answered).toHaveLength(1000);
+  expect(results).toHaveLength(1000);
 });
 
 it("does not forward a request whose caller left while there was no owner", async () => {
-  const { line, answered, get, ticks } = setUp();
+  const { link, results, get, ticks } = setUp();
   const caller = new Caller();
   get("k", caller);
   await ticks(2);
   caller.leave();
-  line.isUp = true;
-  line.calls = 0;
+  link.isUp = true;
+  link.calls = 0;
   await ticks(4);
-  expect(line.calls).toBe(0);
-  expect(answered).toHaveLength(1);
+  expect(link.calls).toBe(0);
+  expect(results).toHaveLength(1);
 });

@@ -16,9 +16,9 @@ const slotOfKey = (key: string): Slot => slotOf(utf8(key));
 describe("a connection's read-your-writes state", () => {
   it("tracks its writes per slot, but not its reads", () => {
     const readYourWrites = new ReadYourWrites();
-    readYourWrites.answered(write("a"), reply(7));
-    readYourWrites.answered(write("a"), reply(5));
-    readYourWrites.answered(read("a"), reply(99));
+    readYourWrites.recordReply(write("a"), reply(7));
+    readYourWrites.recordReply(write("a"), reply(5));
+    readYourWrites.recordReply(read("a"), reply(99));
     expect(readYourWrites.of(slotOfKey("a"))).toBe(7);
     expect(readYourWrites.of(slotOfKey("b"))).toBe(0);
   });
@@ -36,7 +36,7 @@ describe("a connection's read-your-writes state", () => {
 
   it("never forgets a write, however many there are", () => {
     const readYourWrites = new ReadYourWrites();
-    for (let at = 1; at <= 2000; at++) readYourWrites.answered(write(`key-${at}`), reply(at));
+    for (let at = 1; at <= 2000; at++) readYourWrites.recordReply(write(`key-${at}`), reply(at));
     for (let at = 1; at <= 2000; at++) {
       expect(readYourWrites.of(slotOfKey(`key-${at}`))).toBeGreaterThanOrEqual(at);
     }

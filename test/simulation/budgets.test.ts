@@ -59,7 +59,7 @@ it("evicts nothing that fits a new limit", () => {
 
 it.each([1, 1000, 20_000])("evicts nothing during a restore at %i ms per part", (partMs) => {
   const { stage, left } = restartingNode(partMs);
-  stage.eventually("a healthy cluster", () => stage.isWhole(), 600_000);
+  stage.eventually("a healthy cluster", () => stage.isHealthy(), 600_000);
   stage.runFor(40_000);
   expect(left()).toBe(25);
 });
@@ -121,7 +121,7 @@ it("accepts no-eviction writes while a restarted node loads its other replicas",
   const { stage, left } = restartingNode(2000, { eviction: "none" });
   stage.until("the full shard", () => stage.serves(stage.node(1), 0));
   const action = { f: "set", value: stage.value() } as const;
-  expect(stage.ask({ key: stage.keyIn(0, "one more"), action }).ending).toBe("ok");
+  expect(stage.perform({ key: stage.keyIn(0, "one more"), action }).ending).toBe("ok");
   stage.assume(!stage.serves(stage.node(1), 1), "copies are still read");
   expect(left()).toBe(25);
 });
@@ -133,7 +133,7 @@ it("enforces a no-eviction limit however often the full shard is handed over", (
   let taken = 25;
   const acceptsWrite = () => {
     const key = stage.keyIn(0, `more${taken}`);
-    return stage.ask({ key, action: { f: "set", value: stage.value() } }).ending === "ok";
+    return stage.perform({ key, action: { f: "set", value: stage.value() } }).ending === "ok";
   };
   for (let turn = 0; turn < 6; turn++) {
     while (acceptsWrite()) taken++;

@@ -5,7 +5,7 @@ import {
   type AdminAction,
   AdminHistory,
   type AdminOperation,
-  type SeenNamespace,
+  type ObservedNamespace,
 } from "../../jepsen-like/admin-history.js";
 import { checkAdminHistory } from "../../jepsen-like/invariants/admin-model.js";
 import {
@@ -42,7 +42,7 @@ const handOvers = new Map([
   [6, { shard: shardId(4), phase: "aborted" }],
 ] as const);
 
-function broken(check: () => void): string | undefined {
+function violationOf(check: () => void): string | undefined {
   try {
     check();
     return undefined;
@@ -52,7 +52,11 @@ function broken(check: () => void): string | undefined {
   }
 }
 
-function judge(lines: readonly Entry[], end?: SeenNamespace, seen: readonly SeenNamespace[] = []) {
+function checkEntries(
+  lines: readonly Entry[],
+  end?: ObservedNamespace,
+  seen: readonly ObservedNamespace[] = [],
+) {
   const history = new AdminHistory();
   for (const { action, at, replies = [], value = 1, code = "", ending } of lines) {
     const operation = history.begin({ operator: 1, action, requestId: "r", invokedAt: at[0] });
@@ -61,17 +65,17 @@ function judge(lines: readonly Entry[], end?: SeenNamespace, seen: readonly Seen
     operation.ending = ending ?? (replies.length > 0 || code !== "" ? "ok" : "info");
     operation.endedAt = operation.ending === "info" ? never : at[1];
   }
-  for (const version of seen) history.saw({ name, ...version });
-  return broken(() => checkAdminHistory(history, { namespace: () => end, handOvers }));
+  for (const version of seen) history.recordVersion({ name, ...version });
+  return violationOf(() => checkAdminHistory(history, { namespace: () => end, handOvers }));
 }
 
 it("requires an acknowledged handover to have happened on the requested shard", () => {
   const handOver = (shard: number, value: number): Entry => {
     return { action: { f: "hand-over", shard }, at: [0, 1], replies: [12], value };
   };
-  expect(judge([handOver(3, 5), handOver(3, 99)])).toBeUndefined();
-  expect(judge([handOver(2, 5)]), "of another shard").toContain("but it is");
-  expect(judge([handOver(4, 6)]), "aborted").toContain("but it is");
+  expect(checkEntries([handOver(3, 5), handOver(3, 99)])).toBeUndefined();
+  expect(checkEntries([handOver(2, 5)]), "of another shard").toContain("but it is");
+  expect(checkEntries([handOver(4, 6)]), "aborted").toContain("but it is");
 });
 
 describe("a namespace's admin history", () => {
@@ -82,10 +86,10 @@ describe("a namespace's admin history", () => {
       { action: set(3, 10), at: [4, 9], replies: [12] },
       { action: flush, at: [4, 9], replies: [13] },
     ];
-    expect(judge(lines, { version: 13, generation: 2, mark: 3 })).toBeUndefined();
+    expect(checkEntries(lines, { version: 13, generation: 2, mark: 3 })).toBeUndefined();
     const dropped: Entry[] = [...lines, { action: drop, at: [10, 11], replies: [14] }];
     expect(
-      judge([...dropped, { action: flush, at: [12, 13], code: "UNKNOWN_NAMESPACE" }]),
+      checkEntries([...dropped, { action: flush, at: [12, 13], code: "UNKNOWN_NAMESPACE" }]),
     ).toBeUndefined();
   });
 
@@ -94,8 +98,8 @@ describe("a namespace's admin history", () => {
       { action: create(1), at: [0, 1], replies: [10] },
       { action: create(2), at: [2, 3], replies: [11] },
     ];
-    expect(judge(twice, { version: 11, generation: 1, mark: 2 })).toContain("illegal");
-    expect(judge([{ action: create(1), at: [0, 1], code: "NAMESPACE_EXISTS" }])).toContain(
+    expect(checkEntries(twice, { version: 11, generation: 1, mark: 2 })).toContain("illegal");
+    expect(checkEntries([{ action: create(1), at: [0, 1], code: "NAMESPACE_EXISTS" }])).toContain(
       "illegal",
     );
   });
@@ -107,8 +111,8 @@ describe("a namespace's admin history", () => {
       { action: set(3, expectVersion), at: [4, 5], replies: [12] },
     ];
     const end = { version: 12, generation: 1, mark: 3 };
-    expect(judge(lines(11), end)).toBeUndefined();
-    expect(judge(lines(10), end)).toContain("illegal");
+    expect(checkEntries(lines(11), end)).toBeUndefined();
+    expect(checkEntries(lines(10), end)).toContain("illegal");
   });
 
   it("is illegal when log indexes contradict real-time order, or a change is lost", () => {
@@ -117,8 +121,10 @@ describe("a namespace's admin history", () => {
       { action: set(2), at: [2, 3], replies: [12] },
       { action: set(3), at: [4, 5], replies: [11] },
     ];
-    expect(judge(lines, { version: 12, generation: 1, mark: 2 })).toContain("illegal");
-    expect(judge(lines.slice(0, 2), { version: 10, generation: 1, mark: 1 })).toContain("illegal");
+    expect(checkEntries(lines, { version: 12, generation: 1, mark: 2 })).toContain("illegal");
+    expect(checkEntries(lines.slice(0, 2), { version: 10, generation: 1, mark: 1 })).toContain(
+      "illegal",
+    );
   });
 
   it("allows either outcome of an indeterminate request", () => {
@@ -126,14 +132,14 @@ describe("a namespace's admin history", () => {
       { action: create(1), at: [0, 1], replies: [10] },
       { action: set(2), at: [2, never] },
     ];
-    expect(judge(lines, { version: 10, generation: 1, mark: 1 })).toBeUndefined();
-    expect(judge(lines, { version: 15, generation: 1, mark: 2 })).toBeUndefined();
-    expect(judge(lines, { version: 15, generation: 2, mark: 2 })).toContain("illegal");
+    expect(checkEntries(lines, { version: 10, generation: 1, mark: 1 })).toBeUndefined();
+    expect(checkEntries(lines, { version: 15, generation: 1, mark: 2 })).toBeUndefined();
+    expect(checkEntries(lines, { version: 15, generation: 2, mark: 2 })).toContain("illegal");
   });
 
   it("is illegal when one request got two different results", () => {
     const lines: Entry[] = [{ action: create(1), at: [0, 1], replies: [10, 11] }];
-    expect(judge(lines, { version: 10, generation: 1, mark: 1 })).toContain("twice");
+    expect(checkEntries(lines, { version: 10, generation: 1, mark: 1 })).toContain("twice");
   });
 
   it("is illegal when a refused or unrequested change is visible", () => {
@@ -142,9 +148,13 @@ describe("a namespace's admin history", () => {
       { action: set(2, 9), at: [2, 3], code: "CONFLICT", ending: "fail" },
     ];
     const end = { version: 10, generation: 1, mark: 1 };
-    expect(judge(lines, end, [end])).toBeUndefined();
-    expect(judge(lines, end, [{ version: 11, generation: 1, mark: 2 }])).toContain("refused");
-    expect(judge(lines, end, [{ version: 11, generation: 1, mark: 7 }])).toContain("nobody asked");
+    expect(checkEntries(lines, end, [end])).toBeUndefined();
+    expect(checkEntries(lines, end, [{ version: 11, generation: 1, mark: 2 }])).toContain(
+      "refused",
+    );
+    expect(checkEntries(lines, end, [{ version: 11, generation: 1, mark: 7 }])).toContain(
+      "nobody asked",
+    );
   });
 });
 
@@ -171,7 +181,7 @@ describe("watched maps", () => {
   const watch = (...messages: readonly MapMessage[]) => {
     const streams = new MapStreams();
     const stream = streams.opened(1, "n1");
-    return broken(() => {
+    return violationOf(() => {
       for (const one of messages) streams.received(stream, one);
     });
   };

@@ -68,7 +68,7 @@ const loss = (toEpoch: number, keptThrough: number, shard = 0): Loss => ({
   keptThrough,
 });
 
-function broken(check: () => void): string | undefined {
+function violationOf(check: () => void): string | undefined {
   try {
     check();
     return undefined;
@@ -80,7 +80,9 @@ function broken(check: () => void): string | undefined {
 
 describe("members that are added once", () => {
   const check = (lines: readonly Entry[], more: Partial<Parameters<typeof checkMember>[1]> = {}) =>
-    broken(() => checkMember(operations(lines), { coldStarts: [], losses: undefined, ...more }));
+    violationOf(() =>
+      checkMember(operations(lines), { coldStarts: [], losses: undefined, ...more }),
+    );
   const added = add(1, [0, 1], { value: "1", version: 7 });
 
   it("are present at the end unless their add was unacknowledged", () => {
@@ -114,7 +116,7 @@ describe("members that are added once", () => {
 
 describe("the bounds of a counter", () => {
   const check = (lines: readonly Entry[], kept: readonly number[] | undefined = []) =>
-    broken(() => checkCounterBounds(operations(lines), kept));
+    violationOf(() => checkCounterBounds(operations(lines), kept));
   const three = add(3, [0, 1], { value: "3" });
 
   it("allow any subset of indeterminate increments", () => {
@@ -140,14 +142,14 @@ describe("the bounds of a counter", () => {
     expect(check([three, get(undefined, [4, 5])], [2])).toBeUndefined();
     expect(check([three, get(undefined, [4, 5])], [6])).toBe("counter");
     expect(
-      broken(() => checkCounterBounds(operations([three, get(undefined, [4, 5])]), undefined)),
+      violationOf(() => checkCounterBounds(operations([three, get(undefined, [4, 5])]), undefined)),
     ).toBeUndefined();
   });
 });
 
 describe("asynchronous writes over failovers", () => {
   const check = (lines: readonly Entry[], losses: readonly Loss[]) =>
-    broken(() => checkAsyncLosses(operations(lines), losses));
+    violationOf(() => checkAsyncLosses(operations(lines), losses));
   const one = set("a", [0, 1], { version: 5, epoch: 1 });
   const two = set("b", [2, 3], { version: 6, epoch: 1 });
 
@@ -175,7 +177,7 @@ describe("asynchronous writes over failovers", () => {
 
   it("are linearizable within an epoch, whatever the key was before", () => {
     const epochs = (lines: readonly Entry[], losses: readonly Loss[] = []) =>
-      broken(() => checkEpochs(operations(lines), registerModel, losses));
+      violationOf(() => checkEpochs(operations(lines), registerModel, losses));
     const inherited = get("x", [0, 1], { epoch: 2 });
     const written = set("y", [2, 3], { epoch: 2 });
     expect(epochs([inherited, written, get("y", [4, 5], { epoch: 2 })])).toBeUndefined();

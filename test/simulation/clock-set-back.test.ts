@@ -16,14 +16,14 @@ function populatedCluster(): Stage {
   for (const shard of shards) {
     const key = stage.keyIn(shard);
     stage.set(key);
-    stage.ask({ key, action: { f: "set", value: stage.value(), ttlMs: 600_000 }, ...expiring });
+    stage.perform({ key, action: { f: "set", value: stage.value(), ttlMs: 600_000 }, ...expiring });
   }
   return stage;
 }
 
 /** The shards whose value is missed once the cluster is healthy. */
 function missed(stage: Stage): number[] {
-  stage.eventually("a healthy cluster", () => stage.isWhole());
+  stage.eventually("a healthy cluster", () => stage.isHealthy());
   for (const shard of shards) stage.get(stage.keyIn(shard), expiring);
   return shards.filter((shard) => stage.get(stage.keyIn(shard)) === undefined);
 }
@@ -33,7 +33,7 @@ function forgeLoss(stage: Stage, shard: number, when: "before" | "after"): void 
   const key = stage.keyIn(shard);
   if (when === "after") stage.set(key);
   stage.runFor(10);
-  const read = stage.ask({ key, action: { f: "get" } });
+  const read = stage.perform({ key, action: { f: "get" } });
   Object.assign(read, { answer: { ...read.answer, value: undefined, version: 0 } });
 }
 
@@ -61,7 +61,7 @@ it.each([
 ] as const)("finds a loss in shard $shard of a value from $when the restart", ({ shard, when }) => {
   const stage = populatedCluster();
   restartAll(stage, stage.primary(1), "before its start");
-  stage.eventually("a healthy cluster", () => stage.isWhole());
+  stage.eventually("a healthy cluster", () => stage.isHealthy());
   if (when === "after") expect(missed(stage)).toEqual([1]);
   forgeLoss(stage, shard, when);
   expect(() => stage.finish()).toThrow(/no order explains/);
@@ -74,7 +74,7 @@ function restartOne(stage: Stage, meanwhile: (node: SimNode) => void): void {
   stage.until("its exit", () => node.running === undefined);
   meanwhile(node);
   node.boot();
-  stage.eventually("a healthy cluster", () => stage.isWhole());
+  stage.eventually("a healthy cluster", () => stage.isHealthy());
   stage.runFor(1000);
   stage.handOver(1, node);
   stage.until("it is primary", () => stage.serves(node, 1));
@@ -121,7 +121,7 @@ it("keeps those items if the primary changes before that node's report arrives",
   stage.until("the next epoch", () => stage.serves(successor, 1));
   stage.runFor(100);
   reports.stop();
-  stage.eventually("a healthy cluster", () => stage.isWhole());
+  stage.eventually("a healthy cluster", () => stage.isHealthy());
   stage.runFor(1000);
   stage.handOver(1, node);
   stage.until("it is primary", () => stage.serves(node, 1));

@@ -16,10 +16,10 @@ import { importTypeScript, optimizeLate } from "../support/node-options.js";
 const folder = mkdtempSync(join(tmpdir(), "chaos-"));
 afterAll(() => rmSync(folder, { recursive: true }));
 
-type Ended = { readonly code: number; readonly stdout: string; readonly stderr: string };
+type Exit = { readonly code: number; readonly stdout: string; readonly stderr: string };
 
 /** Runs the program of `npm run chaos`. */
-function chaos(...args: readonly string[]): Promise<Ended> {
+function chaos(...args: readonly string[]): Promise<Exit> {
   const program = [optimizeLate, ...importTypeScript, "jepsen-like/run.ts", ...args];
   return new Promise((resolve) => {
     execFile(process.execPath, program, (error, stdout, stderr) => {

@@ -3,7 +3,7 @@
 import { expect, it } from "vitest";
 import { directedKnobs } from "../../jepsen-like/scenarios/directed/directed.js";
 import {
-  awaitWhole,
+  awaitHealthy,
   crashAll,
   knobsWith,
   prepare,
@@ -29,7 +29,7 @@ it("sets nothing aside after a power cut on the only replica", () => {
   stage.boot();
   prepare(stage).fill(5);
   expect(crashAll(stage, { power: "random" })).toBe("lossy");
-  awaitWhole(stage);
+  awaitHealthy(stage);
   stage.runFor(3000);
   expect(stage.others().flatMap(({ disk }) => [...disk.journal.setAside.keys()])).toEqual([]);
 });

@@ -20,11 +20,11 @@ type OperationSpec = {
 function historyOf(operations: readonly OperationSpec[]): History {
   const history = new History();
   for (const { client = 1, action, at, ending = "ok", answer = {} } of operations) {
-    const whole = action.f === "flush" || action.f === "invalidate";
+    const isKeyless = action.f === "flush" || action.f === "invalidate";
     const operation = history.begin({
       client,
       namespace: "strict",
-      key: whole ? "" : "k",
+      key: isKeyless ? "" : "k",
       action,
       insync: true,
       linearizable: true,

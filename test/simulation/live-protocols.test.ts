@@ -42,7 +42,7 @@ it.concurrent.for(seeds)("finds exactly the expected failures in seed %i", async
     try {
       for await (const round of runProtocols(
         { ...plan, faults: faults() },
-        { basePort, hear: receive },
+        { basePort, log: receive },
       )) {
         const failures = failuresOf(round);
         receive(

@@ -16,7 +16,7 @@ it.each([1, 2])("a deposed primary that returns with nothing lost counts 0, seed
   stage.set(key, { at: rest });
   const records = () => stage.cluster.control.newest.losses;
   expect(records().map(({ lostCount }) => lostCount)).toContain("unknown");
-  stage.mend([deposed], rest);
+  stage.reconnect([deposed], rest);
   stage.eventually("every count", () => records().every(({ lostCount }) => lostCount === 0));
   expect(records().length).toBeGreaterThan(0);
   stage.finish();

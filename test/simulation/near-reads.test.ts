@@ -2,7 +2,7 @@
 // others.
 import { describe, expect, it } from "vitest";
 import { type Action, History, type Result } from "../../jepsen-like/history.js";
-import { checkNearAnswers } from "../../jepsen-like/invariants/near-reads.js";
+import { checkNearHits } from "../../jepsen-like/invariants/near-reads.js";
 
 /** A history of one key, `n/k`, in shard 0. */
 function historyOf(
@@ -26,7 +26,7 @@ const put = (value: string, at: number, version: number) =>
 function check(history: History, version: number, at: number): () => void {
   const response = { client: 1, namespace: "n", key: "k", value: `red:${version}`, tags: ["red"] };
   const facts = { stalenessMs: 1000, shardOf: () => 0 };
-  return () => checkNearAnswers([{ ...response, version, at }], history, facts);
+  return () => checkNearHits([{ ...response, version, at }], history, facts);
 }
 
 describe("a near cache read", () => {

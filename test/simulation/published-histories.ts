@@ -24,7 +24,7 @@ function done(action: Action, [invokedAt, endedAt]: Times, details: object = {})
 }
 
 /** An operation with an indeterminate outcome. */
-function lost(action: Action, invokedAt: number): Timed<KeyEvent> {
+function indeterminate(action: Action, invokedAt: number): Timed<KeyEvent> {
   return { operation: { action, ending: "info", answer: undefined }, invokedAt, endedAt: never };
 }
 
@@ -83,7 +83,7 @@ const legal: readonly Omit<PublishedHistory, "legal">[] = [
     object: "register",
     events: [
       set("a", [0, 1]),
-      lost({ f: "set", value: "ghost" }, 2),
+      indeterminate({ f: "set", value: "ghost" }, 2),
       get("a", [3, 4]),
       set("b", [5, 6]),
       get("b", [7, 8]),
@@ -95,9 +95,9 @@ const legal: readonly Omit<PublishedHistory, "legal">[] = [
     source: crashed,
     object: "register",
     events: [
-      lost({ f: "set", value: "a" }, 0),
-      lost({ f: "set", value: "b" }, 1),
-      lost({ f: "set", value: "c" }, 2),
+      indeterminate({ f: "set", value: "a" }, 0),
+      indeterminate({ f: "set", value: "b" }, 1),
+      indeterminate({ f: "set", value: "c" }, 2),
       get("c", [10, 11]),
       get("a", [12, 13]),
     ],
@@ -121,8 +121,8 @@ const legal: readonly Omit<PublishedHistory, "legal">[] = [
     object: "register",
     events: [
       set("0", [0, 1]),
-      lost({ f: "cas", from: "1", value: "2" }, 2),
-      lost({ f: "cas", from: "0", value: "1" }, 3),
+      indeterminate({ f: "cas", from: "1", value: "2" }, 2),
+      indeterminate({ f: "cas", from: "0", value: "1" }, 3),
       get("0", [4, 5]),
       get("2", [6, 7]),
     ],
@@ -133,7 +133,7 @@ const legal: readonly Omit<PublishedHistory, "legal">[] = [
     object: "register",
     events: [
       set("a", [0, 1]),
-      lost({ f: "set", value: "unread" }, 2),
+      indeterminate({ f: "set", value: "unread" }, 2),
       cas("a", "b", [3, 4], false),
       set("c", [5, 6]),
       get("c", [7, 8]),
@@ -145,7 +145,7 @@ const legal: readonly Omit<PublishedHistory, "legal">[] = [
     object: "register",
     events: [
       set("a", [0, 1]),
-      lost({ f: "delete" }, 2),
+      indeterminate({ f: "delete" }, 2),
       get("a", [3, 4]),
       get(undefined, [5, 6]),
       add("b", [7, 8]),
@@ -239,7 +239,7 @@ const illegal: readonly Omit<PublishedHistory, "legal">[] = [
     source: crashed,
     object: "register",
     events: [
-      lost({ f: "set", value: "ghost" }, 0),
+      indeterminate({ f: "set", value: "ghost" }, 0),
       get("ghost", [1, 2]),
       set("a", [3, 4]),
       get("a", [5, 6]),
@@ -251,7 +251,7 @@ const illegal: readonly Omit<PublishedHistory, "legal">[] = [
     name: "a write that was read before it was invoked",
     source: knossos,
     object: "register",
-    events: [get("early", [0, 1]), lost({ f: "set", value: "early" }, 2)],
+    events: [get("early", [0, 1]), indeterminate({ f: "set", value: "early" }, 2)],
     culprit: 0,
   },
   {

@@ -5,7 +5,7 @@ import { runInNewContext } from "node:vm";
 import { describe, expect, it } from "vitest";
 import { History } from "../../jepsen-like/history.js";
 import { killPage } from "../../jepsen-like/report/kill-page.js";
-import { type RunData, runData, type ShownRun } from "../../jepsen-like/report/run-data.js";
+import { type ReportInput, type RunData, runData } from "../../jepsen-like/report/run-data.js";
 import { runPage } from "../../jepsen-like/report/run-page.js";
 import type { RunEvent } from "../../jepsen-like/run-events.js";
 
@@ -21,7 +21,7 @@ function draw(data: RunData, view: View): string {
 
 const hostile = `"><script>alert("1")</script>&'`;
 
-function runOf(failures: ShownRun["failures"] = []): ShownRun {
+function runOf(failures: ReportInput["failures"] = []): ReportInput {
   const history = new History();
   const operation = (
     key: string,

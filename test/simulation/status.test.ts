@@ -23,20 +23,20 @@ function statusAt(stage: Stage, node = stage.node(1)) {
 it("is confirmed by the leader, and unconfirmed in a minority", () => {
   const stage = new Stage({ seed: 1, knobs: directedKnobs(1) });
   stage.boot();
-  const whole = statusAt(stage);
-  const total = whole.shards?.total ?? 0;
-  expect(whole.asOf).toEqual({ node: stage.node(1).id, confirmed: true, leaderlessMs: 0 });
-  expect(whole.shards).toMatchObject({ serving: total, underReplicated: 0, unserved: [] });
+  const healthy = statusAt(stage);
+  const total = healthy.shards?.total ?? 0;
+  expect(healthy.asOf).toEqual({ node: stage.node(1).id, confirmed: true, leaderlessMs: 0 });
+  expect(healthy.shards).toMatchObject({ serving: total, underReplicated: 0, unserved: [] });
 
   const survivor = stage.node(1);
   for (const other of stage.others(survivor)) stage.kill(other);
   stage.runFor(5000);
-  const alone = statusAt(stage, survivor);
-  expect(alone.asOf).toMatchObject({ confirmed: false });
-  expect(alone.asOf?.leaderlessMs).toBeGreaterThan(2000);
-  expect(alone.shards).toMatchObject({ total, serving: 0, underReplicated: total });
-  expect(alone.shards?.unserved).toHaveLength(total);
-  expect(alone.nodes?.find(({ id }) => id === survivor.id)).toMatchObject({ serving: 0 });
+  const isolated = statusAt(stage, survivor);
+  expect(isolated.asOf).toMatchObject({ confirmed: false });
+  expect(isolated.asOf?.leaderlessMs).toBeGreaterThan(2000);
+  expect(isolated.shards).toMatchObject({ total, serving: 0, underReplicated: total });
+  expect(isolated.shards?.unserved).toHaveLength(total);
+  expect(isolated.nodes?.find(({ id }) => id === survivor.id)).toMatchObject({ serving: 0 });
 });
 
 it("refuses permanently only on leader-confirmed state", () => {

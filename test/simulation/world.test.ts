@@ -229,7 +229,7 @@ describe("network", () => {
     expect(network.isOpen(n2, n1)).toBe(true);
     scheduler.runUntil(100);
     expect(received).toEqual([]);
-    network.mend(n1, n2);
+    network.reconnect(n1, n2);
     scheduler.runUntil(200);
     expect(received).toEqual(["held"]);
   });

@@ -41,11 +41,11 @@ it("reads the same packets from chunks of any size", () => {
 
 it("reassembles long packets in a bounded pool of reused buffers", () => {
   const buffers: Buffer[] = [];
-  const seen: { buffer: ArrayBufferLike; isWhole: boolean }[] = [];
+  const seen: { buffer: ArrayBufferLike; isIntact: boolean }[] = [];
   const reader = new PacketReader(
     1 << 22,
     (type, payload) => {
-      seen.push({ buffer: payload.buffer, isWhole: payload.every((byte) => byte === type) });
+      seen.push({ buffer: payload.buffer, isIntact: payload.every((byte) => byte === type) });
     },
     buffers,
   );
@@ -56,7 +56,7 @@ it("reassembles long packets in a bounded pool of reused buffers", () => {
     const step = Math.ceil(length / 3);
     for (let at = 0; at < packet.length; at += step) reader.read(packet.subarray(at, at + step));
   }
-  expect(seen.map(({ isWhole }) => isWhole)).toEqual([true, true, true, true, true]);
+  expect(seen.map(({ isIntact }) => isIntact)).toEqual([true, true, true, true, true]);
   expect(new Set(seen.slice(0, 3).map(({ buffer }) => buffer)).size).toBe(1);
   expect(buffers.filter(({ length }) => length > 1 << 20)).toEqual([]);
 });

@@ -35,7 +35,7 @@ export type BenchClusterOptions = {
 };
 
 /** The time allowed for a cluster to become healthy on a busy machine. */
-const wholeMsMax = 180_000;
+const healthyMsMax = 180_000;
 const pollMs = 25;
 
 /** A running cluster and a client of it. */
@@ -67,7 +67,7 @@ export class BenchCluster implements AsyncDisposable {
     launcher.start();
     const client = await connectTo(launcher.addresses, secure ? adminOf(data) : {});
     const cluster = new BenchCluster(launcher, client);
-    await cluster.untilWhole();
+    await cluster.untilHealthy();
     return cluster;
   }
 
@@ -99,12 +99,12 @@ export class BenchCluster implements AsyncDisposable {
     return join(this.#launcher.data, id);
   }
 
-  untilWhole(): Promise<ClusterStatus> {
+  untilHealthy(): Promise<ClusterStatus> {
     return untilHealthy(this.client, this.#launcher.programs);
   }
 
   /** The shards whose recorded primary is this node. */
-  async shardsLedBy(id: string): Promise<number[]> {
+  async primaryShardsOf(id: string): Promise<number[]> {
     const shards = await this.client.admin.shards();
     return shards
       .filter(({ record }) => record.primary?.node === id)
@@ -112,8 +112,8 @@ export class BenchCluster implements AsyncDisposable {
   }
 
   /** Hands shards over until the node has `count` primaries, or no in-sync backup is left. */
-  async letLead(id: string, count: number): Promise<void> {
-    const deadline = performance.now() + wholeMsMax;
+  async assignPrimaries(id: string, count: number): Promise<void> {
+    const deadline = performance.now() + healthyMsMax;
     for (;;) {
       const donors = await this.#donorsFor(id, count);
       if (donors.length === 0) return;
@@ -121,10 +121,10 @@ export class BenchCluster implements AsyncDisposable {
         throw new Error(`${id} did not take over shards ${donors.join(", ")}`);
       }
       const { admin } = this.client;
-      const ended = await Promise.allSettled(
+      const results = await Promise.allSettled(
         donors.map((shard) => admin.failover({ shard, to: id })),
       );
-      for (const one of ended) {
+      for (const one of results) {
         // The replica may have briefly left the in-sync set, so retry.
         if (one.status === "rejected" && !(one.reason instanceof CacheError)) throw one.reason;
       }
@@ -166,7 +166,7 @@ async function connectTo(
   endpoints: readonly string[],
   security: SecurityOptions,
 ): Promise<CacheClient> {
-  const deadline = performance.now() + wholeMsMax;
+  const deadline = performance.now() + healthyMsMax;
   for (;;) {
     try {
       return await connect({ endpoints, ...security });

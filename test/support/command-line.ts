@@ -133,7 +133,7 @@ async function run(
   ];
   process.stdout.write(`${lines.join("\n")}\n`);
   if (!request.json) return;
-  const whole: { machine: Machine } & Record<string, unknown> = {
+  const report: { machine: Machine } & Record<string, unknown> = {
     machine,
     loadAfter,
     versions,
@@ -141,7 +141,7 @@ async function run(
     seconds,
     ...record,
   };
-  process.stdout.write(`${JSON.stringify(whole)}\n`);
+  process.stdout.write(`${JSON.stringify(report)}\n`);
 }
 
 const folders = new Set<string>();
@@ -157,7 +157,7 @@ export function removeOnExit(folder: string): void {
 }
 
 /** Prints a progress line, separately from the results. */
-export function say(text: string): void {
+export function log(text: string): void {
   process.stderr.write(`  ${text}\n`);
 }
 

@@ -25,10 +25,10 @@ export type Machine = {
 
 /** Describes the current machine. */
 export function machineFacts(): Machine {
-  const processors = cpus();
+  const cores = cpus();
   return {
-    cores: processors.length,
-    cpu: processors[0]?.model.trim() ?? "unknown",
+    cores: cores.length,
+    cpu: cores[0]?.model.trim() ?? "unknown",
     memoryGb: Math.round(totalmem() / 2 ** 30),
     os: `${type()} ${release()}`,
     node: process.version,
@@ -44,13 +44,13 @@ export function residentBytes(pid: number): number {
 }
 
 /** The total CPU time of a process's threads, in microseconds. */
-export function processorUsOfThreads(pid: number): number {
+export function processCpuUs(pid: number): number {
   const threads = readdirSync(`/proc/${pid}/task`);
-  return threads.reduce((sum, thread) => sum + processorUsOfThread(pid, Number(thread)), 0);
+  return threads.reduce((sum, thread) => sum + threadCpuUs(pid, Number(thread)), 0);
 }
 
 /** The CPU time of one thread, by default the main one, in microseconds. */
-export function processorUsOfThread(pid: number, thread = pid): number {
+export function threadCpuUs(pid: number, thread = pid): number {
   const schedule = readFileSync(`/proc/${pid}/task/${thread}/schedstat`, "latin1");
   return Number(schedule.split(" ")[0]) / 1000;
 }

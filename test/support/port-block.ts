@@ -22,8 +22,8 @@ export class PortBlock implements AsyncDisposable {
 
   /** Reserves a block in which the ports of this many nodes are free. */
   static async reserve(nodes: number): Promise<PortBlock> {
-    for (let turn = 0; turn < 4 * blocks; turn++) {
-      const base = firstPort + ((process.pid * 7 + turn) % blocks) * blockPorts;
+    for (let attempt = 0; attempt < 4 * blocks; attempt++) {
+      const base = firstPort + ((process.pid * 7 + attempt) % blocks) * blockPorts;
       const guard = await listenOn(base + blockPorts - 1);
       if (guard === undefined) continue;
       const ports = Array.from({ length: nodes }, (_, i) =>
@@ -52,17 +52,17 @@ function listenOn(port: number): Promise<Server | undefined> {
 }
 
 /** Ports already returned. The OS may offer one again before its test has bound it. */
-const givenPorts = new Set<number>();
+const usedPorts = new Set<number>();
 
 /** Returns a port that is currently unused. */
 export async function freePort(): Promise<number> {
-  const port = await offeredPort();
-  if (givenPorts.has(port)) return freePort();
-  givenPorts.add(port);
+  const port = await ephemeralPort();
+  if (usedPorts.has(port)) return freePort();
+  usedPorts.add(port);
   return port;
 }
 
-function offeredPort(): Promise<number> {
+function ephemeralPort(): Promise<number> {
   return new Promise((resolve, reject) => {
     const server = createServer();
     server.once("error", reject);

@@ -44,7 +44,7 @@ export class RealCluster implements AsyncDisposable {
     build();
     const cluster = new RealCluster(await PortBlock.reserve(nodes), nodes, flags);
     try {
-      await cluster.untilWhole();
+      await cluster.untilHealthy();
       await cluster.#untilPrinted("Holdfast is up");
       return cluster;
     } catch (error) {
@@ -93,7 +93,7 @@ export class RealCluster implements AsyncDisposable {
    * Waits until every node is active, every shard is served and fully replicated, and no move is
    * pending, so that the placement is stable.
    */
-  async untilWhole(): Promise<ClusterStatus> {
+  async untilHealthy(): Promise<ClusterStatus> {
     const { endpoints } = this;
     this.#client ??= await eventually(() => connect({ endpoints, timeoutMs: 3000 }));
     const status = await untilHealthy(this.#client, endpoints.length, true);
@@ -141,7 +141,7 @@ export class RealCluster implements AsyncDisposable {
     this.#client = undefined;
     this.#starter = launch(programs.starter, this.#flags);
     await this.#untilPrinted("Holdfast is up");
-    return this.untilWhole();
+    return this.untilHealthy();
   }
 
   /** The launcher polls independently, so wait until it has reported the change. */
@@ -151,7 +151,7 @@ export class RealCluster implements AsyncDisposable {
 
   /** Stops every process and keeps the data. Nodes started outside the launcher are killed. */
   async end(): Promise<void> {
-    for (const pid of this.#pids.values()) wake(pid);
+    for (const pid of this.#pids.values()) resume(pid);
     for (const { child } of this.#nodes.splice(0)) child.kill("SIGKILL");
     this.#pids.clear();
     const { child } = this.#starter;
@@ -169,7 +169,7 @@ export class RealCluster implements AsyncDisposable {
 }
 
 /** One cluster for all tests of a file: starts it before the first and ends it after the last. */
-export function clusterOfFile(options: ClusterOptions = {}): () => RealCluster {
+export function sharedCluster(options: ClusterOptions = {}): () => RealCluster {
   let cluster: RealCluster | undefined;
   beforeAll(async () => {
     cluster = await RealCluster.start(options);
@@ -184,7 +184,7 @@ export function clusterOfFile(options: ClusterOptions = {}): () => RealCluster {
 }
 
 /** Resumes a paused process, so that it can exit. */
-function wake(pid: number): void {
+function resume(pid: number): void {
   try {
     process.kill(pid, "SIGCONT");
   } catch {

@@ -40,7 +40,7 @@ export class RedisCluster implements AsyncDisposable {
     const [source, target] = [this.#ids[from], this.#ids[to]];
     const ends = ["--cluster-from", `${source}`, "--cluster-to", `${target}`];
     const how = ["--cluster-slots", `${slots}`, "--cluster-pipeline", `${keysPerMigrate}`];
-    await this.#notify("reshard", `127.0.0.1:${this.masters[0]?.port}`, ...ends, ...how);
+    await this.#runCli("reshard", `127.0.0.1:${this.masters[0]?.port}`, ...ends, ...how);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -51,7 +51,7 @@ export class RedisCluster implements AsyncDisposable {
   async #form(): Promise<void> {
     const deadline = performance.now() + startMsMax;
     const nodes = this.masters.map((master) => master.client());
-    await this.#notify("create", ...this.masters.map(({ port }) => `127.0.0.1:${port}`));
+    await this.#runCli("create", ...this.masters.map(({ port }) => `127.0.0.1:${port}`));
     for (const node of nodes) {
       while (!String(await node.cluster("INFO")).includes("cluster_state:ok")) {
         if (performance.now() > deadline) throw new Error("Redis Cluster did not come up");
@@ -63,7 +63,7 @@ export class RedisCluster implements AsyncDisposable {
     await this.client.connect();
   }
 
-  async #notify(verb: string, ...args: readonly string[]): Promise<void> {
+  async #runCli(verb: string, ...args: readonly string[]): Promise<void> {
     const max = { maxBuffer: 2 ** 28 };
     const all = ["--cluster", verb, ...args, "--cluster-yes"];
     await run("redis-cli", all, max).catch(({ stdout }: { readonly stdout?: string }) => {

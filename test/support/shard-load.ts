@@ -98,7 +98,7 @@ export class ShardLoad {
 }
 
 /** Merges two verdicts. */
-export function bothVerdicts(a: LoadVerdict, b: LoadVerdict): LoadVerdict {
+export function mergeVerdicts(a: LoadVerdict, b: LoadVerdict): LoadVerdict {
   const errors: Record<string, number> = { ...a.errors };
   for (const [code, count] of Object.entries(b.errors)) errors[code] = (errors[code] ?? 0) + count;
   return {

@@ -120,7 +120,7 @@ export class ShardWriter {
         this.#acked.set(key, number);
         this.writes++;
       } catch (error) {
-        this.#note(error);
+        this.#countError(error);
       }
       await delay(writePauseMs);
     }
@@ -137,13 +137,13 @@ export class ShardWriter {
         this.reads++;
         if (Number(cached ?? 0) < floor) this.stale++;
       } catch (error) {
-        this.#note(error);
+        this.#countError(error);
       }
       await delay(pauseMs);
     }
   }
 
-  #note(error: unknown): void {
+  #countError(error: unknown): void {
     if (!(error instanceof CacheError)) throw error;
     this.errors.set(error.code, (this.errors.get(error.code) ?? 0) + 1);
   }

@@ -129,8 +129,8 @@ describe("operations", () => {
           const { tag: setTag, deadlineMs: setDeadlineMs, ttlMs, ...written } = set;
           const ttl = ttlMs < 0 ? { noTtl: true } : ttlMs > 0 ? { ttlMs } : {};
           operations.push({ tag, deadlineMs, get: request, trace: set.key });
-          const whole = { ...written, ...ttl, ...others };
-          operations.push({ tag: setTag, deadlineMs: setDeadlineMs, set: whole });
+          const complete = { ...written, ...ttl, ...others };
+          operations.push({ tag: setTag, deadlineMs: setDeadlineMs, set: complete });
         }
         const wanted = SessionRequest.encode({ operations }).finish();
         // Fields are in another order, and lengths may take more bytes than they need.
@@ -285,10 +285,10 @@ describe("malformed bytes", () => {
     const operations = [
       { tag: 300, get: { namespace: "default", key: Buffer.from("k"), epoch: 9 } },
     ];
-    const whole = Buffer.from(SessionRequest.encode({ operations }).finish());
+    const complete = Buffer.from(SessionRequest.encode({ operations }).finish());
     fc.assert(
-      fc.property(fc.nat(whole.length - 1), fc.nat(255), fc.boolean(), (at, byte, torn) => {
-        const bytes = torn ? whole.subarray(0, at) : Buffer.from(whole);
+      fc.property(fc.nat(complete.length - 1), fc.nat(255), fc.boolean(), (at, byte, torn) => {
+        const bytes = torn ? complete.subarray(0, at) : Buffer.from(complete);
         if (!torn) bytes[at] = byte;
         const reader = readerOf(bytes);
         const frame = new OperationFrame();

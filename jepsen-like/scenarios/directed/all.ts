@@ -1,6 +1,7 @@
 // All directed scenarios by name. Unlike a random one, a directed scenario scripts a specific
 // sequence of faults.
 
+import { automaticVoterScenarios } from "./automatic-voters.js";
 import { awaitedReturnScenarios } from "./awaited-returns.js";
 import { batchedCommandScenarios } from "./batched-commands.js";
 import { bootstrapScenarios } from "./bootstraps.js";
@@ -31,7 +32,7 @@ import { newcomerScenarios } from "./newcomers.js";
 import { originBudgetScenarios } from "./origin-budgets.js";
 import { originScenarios } from "./origins.js";
 import { partialCheckpointScenarios } from "./partial-checkpoints.js";
-import { levelingScenarios } from "./primary-balance.js";
+import { primaryBalanceScenarios } from "./primary-balance.js";
 import { queueFailureScenarios } from "./queue-failures.js";
 import { raftScenarios } from "./raft-scenarios.js";
 import { recoveryScenarios } from "./recoveries.js";
@@ -55,7 +56,6 @@ import { tagSkipScenarios } from "./tag-skips.js";
 import { tagScenarios } from "./tags.js";
 import { trackingScenarios } from "./tracking.js";
 import { upgradeScenarios } from "./upgrades.js";
-import { voterCareScenarios } from "./voter-care.js";
 import { whatFailsScenarios } from "./what-fails.js";
 import { writeBehindScenarios } from "./write-behind.js";
 
@@ -71,7 +71,7 @@ export const directedScenarios: readonly Directed[] = [
   ...failoverScenarios,
   ...handOverScenarios,
   ...moveScenarios,
-  ...levelingScenarios,
+  ...primaryBalanceScenarios,
   ...newcomerScenarios,
   ...splitScenarios,
   ...mergeScenarios,
@@ -90,7 +90,7 @@ export const directedScenarios: readonly Directed[] = [
   ...movedNodeScenarios,
   ...duplicateIdScenarios,
   ...bootstrapScenarios,
-  ...voterCareScenarios,
+  ...automaticVoterScenarios,
   ...tagScenarios,
   ...tagSkipScenarios,
   ...upgradeScenarios,

@@ -11,11 +11,11 @@ const waitMs = 10_000;
 const knobs = { nodes: 5, voters: 3, shards: 10 } as const;
 
 /** Returns a non-voter (node 4 or 5). */
-function guest(stage: Stage, number = 5): SimNode {
+function nonVoter(stage: Stage, number = 5): SimNode {
   return stage.node(number);
 }
 
-function begin(stage: Stage): void {
+function setUp(stage: Stage): void {
   stage.until("version 3", () => stage.cluster.control.newest.clusterVersion >= 3);
   stage.changeSettings({ copies: 2, returnWaitMs: waitMs });
   stage.eventually("two replicas of each shard", () => {
@@ -23,19 +23,19 @@ function begin(stage: Stage): void {
   });
 }
 
-function leave(stage: Stage, node: SimNode): void {
+function shutDown(stage: Stage, node: SimNode): void {
   node.terminate();
   stage.until(`the end of ${node.id}`, () => node.running === undefined);
 }
 
 /** Shards with a replica on the node, by the newest state. */
-function rolesOf(stage: Stage, node: SimNode): number[] {
+function shardsOn(stage: Stage, node: SimNode): number[] {
   return stage.cluster.control.newest.shards
     .filter((shard) => replicasOf(shard).some((one) => one.node === node.id))
     .map(({ id }) => id);
 }
 
-function inSyncBut(stage: Stage, node: SimNode): number {
+function inSyncWithout(stage: Stage, node: SimNode): number {
   const { shards } = stage.cluster.control.newest;
   return Math.min(
     ...shards.map(({ inSync }) => inSync.filter((member) => member.node !== node.id).length),
@@ -47,14 +47,14 @@ const awaited: Directed = {
   rule: "§12 a gracefully stopped node keeps its replica assignments",
   knobs,
   script(stage) {
-    begin(stage);
-    const node = guest(stage);
-    const roles = rolesOf(stage, node);
-    stage.assume(roles.length > 0, "the node has replicas");
-    leave(stage, node);
+    setUp(stage);
+    const node = nonVoter(stage);
+    const held = shardsOn(stage, node);
+    stage.assume(held.length > 0, "the node has replicas");
+    shutDown(stage, node);
     // A new leader continues with the same wait.
     stage.runFor(waitMs / 2);
-    stage.demand(`${rolesOf(stage, node)}` === `${roles}`, "I22", "replicas were reassigned");
+    stage.demand(`${shardsOn(stage, node)}` === `${held}`, "I22", "replicas were reassigned");
     const { shards } = stage.cluster.control.newest;
     stage.demand(
       shards.every((shard) => replicasOf(shard).length === 2),
@@ -62,27 +62,27 @@ const awaited: Directed = {
       "replicas were rebuilt during the wait",
     );
     node.boot();
-    stage.eventually("its replicas in sync", () => stage.isWhole());
-    stage.demand(`${rolesOf(stage, node)}` === `${roles}`, "I22", "its assignments changed");
+    stage.eventually("its replicas in sync", () => stage.isHealthy());
+    stage.demand(`${shardsOn(stage, node)}` === `${held}`, "I22", "its assignments changed");
   },
 };
 
-const neverBack: Directed = {
+const neverReturns: Directed = {
   name: "return-is-awaited-briefly",
   rule: "§12 the wait for a node expires, even across leader changes",
   knobs,
   script(stage) {
-    begin(stage);
-    const node = guest(stage);
+    setUp(stage);
+    const node = nonVoter(stage);
     const leader = stage.leader();
-    leave(stage, node);
+    shutDown(stage, node);
     stage.runFor(waitMs * 0.6);
     stage.pause(leader);
     stage.eventually("another leader", () => {
       return stage.others(leader).some((one) => one.running?.driver.raftStatus().role === "leader");
     });
     stage.resume(leader);
-    stage.eventually("two other replicas", () => inSyncBut(stage, node) === 2, waitMs * 0.9);
+    stage.eventually("two other replicas", () => inSyncWithout(stage, node) === 2, waitMs * 0.9);
   },
 };
 
@@ -91,21 +91,21 @@ const fastClocks: Directed = {
   rule: "§12 a new leader whose clock is far ahead still waits for a node",
   knobs,
   script(stage) {
-    begin(stage);
-    const node = guest(stage);
+    setUp(stage);
+    const node = nonVoter(stage);
     const leader = stage.leader();
     for (const other of stage.others(leader, node)) other.jumpWall(10 * waitMs);
     stage.runFor(2 * stage.fullLeaseMs);
-    leave(stage, node);
-    const kept = rolesOf(stage, node).length;
-    stage.assume(kept > 0, "the node has replicas");
+    shutDown(stage, node);
+    const count = shardsOn(stage, node).length;
+    stage.assume(count > 0, "the node has replicas");
     stage.pause(leader);
     stage.eventually("another leader", () => {
       return stage.others(leader).some((one) => one.running?.driver.raftStatus().role === "leader");
     });
     stage.resume(leader);
     stage.runFor(waitMs * 0.5);
-    const isKept = rolesOf(stage, node).length === kept;
+    const isKept = shardsOn(stage, node).length === count;
     stage.demand(isKept, "I22", "the replicas of an awaited node were dropped");
   },
 };
@@ -115,9 +115,9 @@ const secondAbsence: Directed = {
   rule: "§12 once a second node is down, no shard waits with one replica",
   knobs,
   script(stage) {
-    begin(stage);
-    leave(stage, guest(stage));
-    leave(stage, guest(stage, 4));
+    setUp(stage);
+    shutDown(stage, nonVoter(stage));
+    shutDown(stage, nonVoter(stage, 4));
     stage.eventually(
       "two replicas of each shard",
       () => stage.cluster.control.newest.shards.every(({ inSync }) => inSync.length === 2),
@@ -127,15 +127,15 @@ const secondAbsence: Directed = {
 };
 
 /** Two nodes with both replicas of a shard are stopped at the same time. */
-const closeStops: Directed = {
+const concurrentStops: Directed = {
   name: "return-of-two-at-once",
   rule: "§12 a replica on a stopping node does not count as redundancy",
   knobs,
   script(stage) {
-    begin(stage);
+    setUp(stage);
     const { shards, losses } = stage.cluster.control.newest;
     const values = shards.map(({ id }) => stage.set(stage.keyIn(id)));
-    const nodes = [guest(stage), guest(stage, 4)];
+    const nodes = [nonVoter(stage), nonVoter(stage, 4)];
     for (const node of nodes) node.terminate();
     stage.until("their exit", () => nodes.every(({ running }) => running === undefined));
     for (const [id, value] of values.entries()) {
@@ -155,12 +155,12 @@ const stoppedTogether: Directed = {
   rule: "§12 no shard is reset while a stopped node with a replica is expected back",
   knobs,
   script(stage) {
-    begin(stage);
+    setUp(stage);
     stage.changeSettings({ copies: 1, returnWaitMs: 120_000 });
     stage.until("one replica of each shard", () => {
       return stage.cluster.control.newest.shards.every((shard) => replicasOf(shard).length === 1);
     });
-    const late = [guest(stage), guest(stage, 4)];
+    const late = [nonVoter(stage), nonVoter(stage, 4)];
     const { shards, appliedIndex } = stage.cluster.control.newest;
     const values = shards.map(({ id }) => stage.set(stage.keyIn(id)));
     for (const node of stage.others()) node.terminate();
@@ -168,7 +168,7 @@ const stoppedTogether: Directed = {
     for (const node of stage.others(...late)) node.boot();
     stage.runFor(15_000);
     for (const node of late) node.boot();
-    stage.eventually("a healthy cluster", () => stage.isWhole());
+    stage.eventually("a healthy cluster", () => stage.isHealthy());
     for (const [id, value] of values.entries()) {
       stage.demand(stage.get(stage.keyIn(id)) === value, "I10", `shard ${id} has lost its value`);
     }
@@ -180,9 +180,9 @@ const stoppedTogether: Directed = {
 
 export const awaitedReturnScenarios: readonly Directed[] = [
   awaited,
-  neverBack,
+  neverReturns,
   fastClocks,
   secondAbsence,
-  closeStops,
+  concurrentStops,
   stoppedTogether,
 ];

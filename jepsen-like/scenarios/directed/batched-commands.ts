@@ -12,7 +12,7 @@ import { RemoteCommand } from "../../../src/service/batch/run-frames.js";
 import { repliesText } from "../../world/sim/redis-requests.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";
-import { call, castOf, settle } from "./parts.js";
+import { call, pickRoles, settle } from "./parts.js";
 import type { Stage } from "./stage.js";
 import { pairIn, step } from "./steps.js";
 import type { Rule } from "./wire.js";
@@ -73,7 +73,7 @@ const unanswered: Directed = {
   name: "batched-command-unanswered",
   rule: "§16 a batched write without a response takes effect once, also across a failover",
   script(stage) {
-    const { shard, primary } = castOf(stage);
+    const { shard, primary } = pickRoles(stage);
     const [key] = pairIn(stage, shard);
     const [proxy = primary] = stage.others(primary);
     settle(stage);
@@ -96,7 +96,7 @@ const late: Directed = {
   name: "batched-command-late",
   rule: "§16 a batched write that arrives after its retry has no effect",
   script(stage) {
-    const { shard, primary } = castOf(stage);
+    const { shard, primary } = pickRoles(stage);
     const [key] = pairIn(stage, shard);
     const [proxy = primary] = stage.others(primary);
     settle(stage);

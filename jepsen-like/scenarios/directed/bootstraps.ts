@@ -23,7 +23,7 @@ const lostDisk: Directed = {
   knobs,
   script(stage) {
     const [n1, n2, n3] = [stage.node(1), stage.node(2), stage.node(3)];
-    const founded = clusterId(stage);
+    const originalId = clusterId(stage);
     stage.kill(n1);
     loseDisk(stage, n3);
     stage.runFor(5000);
@@ -33,12 +33,12 @@ const lostDisk: Directed = {
     stage.demand(stage.cluster.leader() === undefined, "I3", "two empty disks have a leader");
     n1.boot();
     stage.runFor(5000);
-    stage.demand(clusterId(stage) === founded, "I3", "a second cluster was bootstrapped");
+    stage.demand(clusterId(stage) === originalId, "I3", "a second cluster was bootstrapped");
   },
 };
 
 /** A voter that lost its disk rejoins as a learner. */
-const follows: Directed = {
+const rejoins: Directed = {
   name: "founding-lost-disk-follows",
   rule: "§3 R10",
   knobs,
@@ -63,16 +63,16 @@ const wiped = (name: string, byName: boolean): Directed => ({
   knobs,
   script(stage) {
     const n3 = stage.node(3);
-    const founded = clusterId(stage);
+    const originalId = clusterId(stage);
     stage.kill(n3);
-    const others = stage.cluster.foundAnother([...stage.cluster.nodes.keys()], { byName });
+    const others = stage.cluster.bootstrapOther([...stage.cluster.nodes.keys()], { byName });
     others.at(-1)?.boot();
     // The old cluster's nodes keep dialing that address.
     stage.runFor(1500);
     for (const node of others) node.boot();
     const ids = () => new Set(others.map(({ running }) => running?.driver.state.clusterId));
     stage.eventually("another cluster", () => ids().size === 1 && !ids().has(undefined), 5000);
-    stage.demand(!ids().has(founded as never), "I3", "a wiped machine joined its old cluster");
+    stage.demand(!ids().has(originalId as never), "I3", "a wiped machine joined its old cluster");
     stage.demand(stage.cluster.leader() !== undefined, "I22", "the old cluster lost its leader");
     for (const node of others) node.kill();
     n3.boot();
@@ -80,14 +80,14 @@ const wiped = (name: string, byName: boolean): Directed => ({
 });
 
 /** All machines but one are wiped to form a new cluster. */
-const forgotten: Directed = {
+const oneNotWiped: Directed = {
   name: "founding-beside-an-old-machine",
   rule: "§3 R10",
   knobs,
   script(stage) {
     const n3 = stage.node(3);
     stage.kill(n3);
-    const others = stage.cluster.foundAnother([...stage.cluster.nodes.keys()]);
+    const others = stage.cluster.bootstrapOther([...stage.cluster.nodes.keys()]);
     const [old, ...emptied] = others as [SimNode, SimNode, SimNode];
     const ids = () => others.map(({ running }) => running?.driver.state.clusterId);
     for (const node of others) node.boot();
@@ -126,7 +126,7 @@ const losesADisk: Directed = {
   script(stage) {
     const n3 = stage.node(3);
     stage.kill(n3);
-    const others = stage.cluster.foundAnother([...stage.cluster.nodes.keys()]);
+    const others = stage.cluster.bootstrapOther([...stage.cluster.nodes.keys()]);
     const [first, , last] = others as [SimNode, SimNode, SimNode];
     for (const node of others) node.boot();
     const waits = (): string | undefined => stage.running(first).driver.waitsFor;
@@ -144,9 +144,9 @@ const losesADisk: Directed = {
 
 export const bootstrapScenarios: readonly Directed[] = [
   lostDisk,
-  follows,
+  rejoins,
   wiped("founding-on-a-wiped-machine", true),
   wiped("founding-by-identities-on-a-wiped-machine", false),
-  forgotten,
+  oneNotWiped,
   losesADisk,
 ];

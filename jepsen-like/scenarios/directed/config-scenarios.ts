@@ -8,7 +8,7 @@ import type { Changed } from "../../../src/service/admin/admin-service.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import { SimWatcher } from "../../world/sim/sim-watcher.js";
 import type { Directed } from "./directed.js";
-import { answerText, call, castOf, send, setRequest, settle } from "./parts.js";
+import { call, pickRoles, send, setRequest, settle, statusText } from "./parts.js";
 import type { Stage } from "./stage.js";
 
 function strict(stage: Stage): NamespaceRecord {
@@ -22,7 +22,7 @@ function strict(stage: Stage): NamespaceRecord {
  * change becomes effective only once that lease expires (I17).
  */
 function effectiveTooSoon(stage: Stage): void {
-  const { shard, primary, leader } = castOf(stage);
+  const { shard, primary, leader } = pickRoles(stage);
   const key = stage.keyIn(shard);
   stage.set(key);
   settle(stage);
@@ -42,7 +42,7 @@ function effectiveTooSoon(stage: Stage): void {
   stage.set(key, { at: stage.others(primary) });
   stage.begin({ key, action: { f: "get" }, at: [primary] });
   stage.runFor(500);
-  stage.mend([primary], [leader]);
+  stage.reconnect([primary], [leader]);
 }
 
 /** Sends a command under a request id through a node, and waits for the response. */
@@ -80,7 +80,7 @@ function requestRepeated(stage: Stage): void {
  * yet. That node must not report it as missing or as effective.
  */
 function createdElsewhere(stage: Stage): void {
-  const { shard, primary, leader } = castOf(stage);
+  const { shard, primary, leader } = pickRoles(stage);
   settle(stage);
   const late = stage.hold({ to: primary, raft: ({ kind }) => kind === "append" });
   const created = stage.admin(leader, "a namespace", (admin, options, done) => {
@@ -103,14 +103,14 @@ function createdElsewhere(stage: Stage): void {
   late.release();
   stage.until("both responses", () => write.answer !== undefined && wasEffective !== undefined);
   stage.demand(
-    answerText(write.answer) === "STORED",
+    statusText(write.answer) === "STORED",
     "admin",
-    `the write got ${answerText(write.answer)}`,
+    `the write got ${statusText(write.answer)}`,
   );
   stage.demand(wasEffective === true, "admin", "no version is effective before it is known");
   const unknown = call(stage, primary, setRequest("k", "1", { namespace: "none" }));
   stage.demand(
-    answerText(unknown) === "UNKNOWN_NAMESPACE",
+    statusText(unknown) === "UNKNOWN_NAMESPACE",
     "admin",
     "an unknown namespace must be rejected",
   );
@@ -153,12 +153,12 @@ function bitFlips(stage: Stage): void {
 
 /** Clients follow the map through handovers and a failover. */
 function mapFollowed(stage: Stage): void {
-  const { scheduler, door, nodes, random, mapStreams: streams } = stage.cluster;
+  const { scheduler, listener, nodes, random, mapStreams: streams } = stage.cluster;
   const watchers = [1, 2].map((id) => {
-    return new SimWatcher({ id, scheduler, random: random.fork(), door, nodes, streams });
+    return new SimWatcher({ id, scheduler, random: random.fork(), listener, nodes, streams });
   });
   for (const watcher of watchers) watcher.start();
-  const { shard, primary } = castOf(stage);
+  const { shard, primary } = pickRoles(stage);
   for (let i = 0; i < 3; i++) {
     const from = stage.primary(shard);
     stage.handOver(shard, stage.others(from)[0] ?? from);

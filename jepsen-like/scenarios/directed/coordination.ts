@@ -11,14 +11,14 @@ import type { DataRequest } from "../../../src/model/data-request.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";
 import {
-  type Asking,
-  answerText,
   call,
-  castOf,
-  comeBack,
   depose,
+  type PendingCall,
+  pickRoles,
+  rejoin,
   send,
   settle,
+  statusText,
   successor,
 } from "./parts.js";
 import type { Stage } from "./stage.js";
@@ -40,14 +40,14 @@ function prepare(stage: Stage, config: Readonly<Record<string, string>>): void {
 
 const forLocks = { eviction: "none", write_concern: "insync", min_in_sync: "2" };
 
-type Want = "take" | "renew" | "leave";
+type LockAction = "take" | "renew" | "leave";
 
-function lockRequest(key: string, owner: string, want: Want): DataRequest {
+function lockRequest(key: string, owner: string, want: LockAction): DataRequest {
   const request = { kind: "lock", owner, want, ttlMs, placeMs: 0 } as const;
   return coordinationStep({ namespace, key: utf8(key) }, request);
 }
 
-function responseOf({ answer }: Asking): CoordinationResponse | undefined {
+function responseOf({ answer }: PendingCall): CoordinationResponse | undefined {
   const reply = answer?.kind === "reply" ? answer.reply : undefined;
   return reply?.kind === "step" ? decodeResponse(reply.result) : undefined;
 }
@@ -60,7 +60,7 @@ function lock(
   node: SimNode,
   key: string,
   owner: string,
-  want: Want = "take",
+  want: LockAction = "take",
 ): number {
   const answer = responseOf({ answer: call(stage, node, lockRequest(key, owner, want)) });
   stage.assume(answer?.kind === "lock", `${owner} gets a lock response`);
@@ -68,7 +68,7 @@ function lock(
 }
 
 /** Acquires and releases the lock. The fencing token must exceed the previous one. */
-function passFence(stage: Stage, node: SimNode, key: string, before: number): number {
+function cycleLock(stage: Stage, node: SimNode, key: string, before: number): number {
   const token = lock(stage, node, key, `after-${before}`);
   const text = `a later holder got the fencing token ${token}, an earlier one ${before}`;
   stage.demand(token > before, "I32", text);
@@ -81,13 +81,13 @@ const fences: Directed = {
   rule: "§17 a fencing token exceeds all earlier ones, including those of lost records",
   script(stage) {
     prepare(stage, forLocks);
-    const cast = castOf(stage);
+    const cast = pickRoles(stage);
     const { shard, primary } = cast;
     const key = stage.keyIn(shard, "lock");
     settle(stage);
-    let fence = passFence(stage, primary, key, 0);
-    fence = passFence(stage, primary, key, fence);
-    let lost: Asking = { answer: undefined };
+    let fence = cycleLock(stage, primary, key, 0);
+    fence = cycleLock(stage, primary, key, fence);
+    let lost: PendingCall = { answer: undefined };
     // These records reach no replica, so no client may receive their tokens.
     const next = depose(stage, cast, () => {
       for (let at = 0; at < 20; at++) {
@@ -95,24 +95,20 @@ const fences: Directed = {
         lost = send(stage, primary, { kind: "data", request, epoch: 0 }, 300);
       }
     });
-    const isHeard = responseOf(lost) !== undefined;
-    stage.demand(
-      !isHeard,
-      "I11",
-      `${answerText(lost.answer)} revealed an unreplicated lock`,
-    );
-    fence = passFence(stage, next, key, fence);
-    comeBack(stage, cast, next);
-    passFence(stage, stage.primary(shard), key, fence);
+    const hasReply = responseOf(lost) !== undefined;
+    stage.demand(!hasReply, "I11", `${statusText(lost.answer)} revealed an unreplicated lock`);
+    fence = cycleLock(stage, next, key, fence);
+    rejoin(stage, cast, next);
+    cycleLock(stage, stage.primary(shard), key, fence);
   },
 };
 
-const kept: Directed = {
+const survivesFailover: Directed = {
   name: "locks-outlive-primaries",
   rule: "§17 a granted lock stays exclusive for its TTL, even across a failover",
   script(stage) {
     prepare(stage, forLocks);
-    const { shard, primary } = castOf(stage);
+    const { shard, primary } = pickRoles(stage);
     const key = stage.keyIn(shard, "lock");
     settle(stage);
     const fence = lock(stage, primary, key, "first");
@@ -131,7 +127,7 @@ const coldStart: Directed = {
   rule: "§17 a shard that lost its locks grants none until they have expired",
   script(stage) {
     prepare(stage, forLocks);
-    const { shard, primary } = castOf(stage);
+    const { shard, primary } = pickRoles(stage);
     const key = stage.keyIn(shard, "lock");
     settle(stage);
     const requestedAt = stage.now;
@@ -139,7 +135,7 @@ const coldStart: Directed = {
     stage.assume(fence > 0, "the lock is free");
     for (const node of stage.others()) stage.kill(node);
     stage.cluster.bootAll();
-    stage.eventually("a healthy cluster", () => stage.isWhole());
+    stage.eventually("a healthy cluster", () => stage.isHealthy());
     let next = 0;
     while (next === 0 && stage.now < requestedAt + ttlMs + 15_000) {
       stage.runFor(5000);
@@ -157,7 +153,7 @@ const coldStart: Directed = {
 const max = 5;
 
 /** Sends 3 × `max` events and counts those that are allowed. */
-function passed(stage: Stage, node: SimNode, key: string): number {
+function countAllowed(stage: Stage, node: SimNode, key: string): number {
   let count = 0;
   for (let at = 0; at < 3 * max; at++) {
     const query = { kind: "limit", max, periodMs: ttlMs, cost: 1 } as const;
@@ -173,20 +169,25 @@ const limited: Directed = {
   rule: "§17 after a failover, at most `max` more events pass in that period",
   script(stage) {
     prepare(stage, { write_concern: "async" });
-    const cast = castOf(stage);
+    const cast = pickRoles(stage);
     const key = stage.keyIn(cast.shard, "limit");
     settle(stage);
     let before = 0;
     const next = depose(stage, cast, () => {
-      before = passed(stage, cast.primary, key);
+      before = countAllowed(stage, cast.primary, key);
     });
     stage.demand(before === max, "I33", `${before} events passed a limit of ${max}`);
-    const later = passed(stage, next, key);
+    const later = countAllowed(stage, next, key);
     stage.demand(later <= max, "I33", `${later} more events passed after a failover`);
-    comeBack(stage, cast, next);
-    const last = passed(stage, next, key);
+    rejoin(stage, cast, next);
+    const last = countAllowed(stage, next, key);
     stage.demand(last === 0, "I33", `${last} more events passed without a failover`);
   },
 };
 
-export const coordinationScenarios: readonly Directed[] = [fences, kept, coldStart, limited];
+export const coordinationScenarios: readonly Directed[] = [
+  fences,
+  survivesFailover,
+  coldStart,
+  limited,
+];

@@ -67,7 +67,7 @@ const votes: Directed = {
     stage.cut([n1], [n2, n3], "refuse");
     stage.assume(n3.startTwin("machine"), "n3 is copied");
     stage.runFor(4000);
-    stage.mend([n1], [n2, n3]);
+    stage.reconnect([n1], [n2, n3]);
   },
 };
 

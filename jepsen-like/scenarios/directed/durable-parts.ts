@@ -8,7 +8,7 @@ import { settingsForLease } from "../../../src/model/settings.js";
 import type { PowerCut } from "../../world/sim/sim-journal.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import { durableNamespace } from "../durable-workload.js";
-import { type Asking, answerText, call, getRequest, send, setRequest } from "./parts.js";
+import { call, getRequest, type PendingCall, send, setRequest, statusText } from "./parts.js";
 import type { Stage } from "./stage.js";
 
 export const jobs = "jobs";
@@ -38,31 +38,31 @@ function writeOf(key: string, value: string, namespace = jobs): DataRequest {
 }
 
 /** Sends a write, and does not wait for it. */
-export function beginPut(stage: Stage, to: SimNode, key: string, value: string): Asking {
+export function beginPut(stage: Stage, to: SimNode, key: string, value: string): PendingCall {
   return send(stage, to, { kind: "data", request: writeOf(key, value), epoch: 0 });
 }
 
-export function isStored({ answer }: Asking): boolean {
-  return answerText(answer) === "STORED";
+export function isStored({ answer }: PendingCall): boolean {
+  return statusText(answer) === "STORED";
 }
 
 /** Retries a request until it gets a reply. */
-export function insist(stage: Stage, request: DataRequest) {
+export function retry(stage: Stage, request: DataRequest) {
   for (const until = stage.now + 15_000; ; stage.runFor(50)) {
     const answer = call(stage, runningNode(stage), request);
     if (answer.kind === "reply") return answer.reply;
-    stage.demand(stage.now < until, "I22", `${request.namespace} returned ${answerText(answer)}`);
+    stage.demand(stage.now < until, "I22", `${request.namespace} returned ${statusText(answer)}`);
   }
 }
 
 export function read(stage: Stage, key: string, namespace = jobs): string | undefined {
-  const reply = insist(stage, getRequest(key, "linearizable", namespace));
+  const reply = retry(stage, getRequest(key, "linearizable", namespace));
   const isHit = reply.kind === "get" && reply.status === "HIT";
   return isHit ? fromUtf8(reply.value).trim() : undefined;
 }
 
 /** The acknowledged writes of a script. */
-export class Written {
+export class AckedWrites {
   readonly values = new Map<string, string | undefined>();
   readonly #stage: Stage;
   readonly #namespace: string;
@@ -74,7 +74,7 @@ export class Written {
 
   put(key: string): void {
     const value = this.#stage.value();
-    insist(this.#stage, writeOf(key, value, this.#namespace));
+    retry(this.#stage, writeOf(key, value, this.#namespace));
     this.values.set(key, value);
   }
 
@@ -92,10 +92,10 @@ export class Written {
 }
 
 /** Creates the durable namespace with some items. */
-export function prepare(stage: Stage, settings: Partial<SettingsChange> = {}): Written {
+export function prepare(stage: Stage, settings: Partial<SettingsChange> = {}): AckedWrites {
   createDurable(stage);
   stage.changeSettings({ journal: "written", ...settings });
-  const written = new Written(stage).fill(24);
+  const written = new AckedWrites(stage).fill(24);
   stage.runFor(1500);
   return written;
 }
@@ -143,6 +143,6 @@ export function requireOutcome(stage: Stage, outcome: Outcome, expected: Outcome
   stage.demand(outcome === expected, invariant, `the recovery is ${outcome}, not ${expected}`);
 }
 
-export function awaitWhole(stage: Stage): void {
-  stage.eventually("a healthy cluster", () => stage.isWhole());
+export function awaitHealthy(stage: Stage): void {
+  stage.eventually("a healthy cluster", () => stage.isHealthy());
 }

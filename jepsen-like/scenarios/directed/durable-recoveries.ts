@@ -6,12 +6,12 @@ import type { JournalMode } from "../../../src/model/settings.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";
 import {
-  awaitWhole,
+  AckedWrites,
+  awaitHealthy,
   beginPut,
   crashAll,
   createDurable,
   indexOf,
-  insist,
   isStored,
   jobs,
   knobsWith,
@@ -19,17 +19,17 @@ import {
   read,
   reopened,
   requireOutcome,
-  Written,
+  retry,
 } from "./durable-parts.js";
 import {
-  answerText,
   call,
-  castOfShard,
   getRequest,
   isInSync,
   recordsOf,
+  rolesOfShard,
   setRequest,
   settle,
+  statusText,
 } from "./parts.js";
 import type { Stage } from "./stage.js";
 
@@ -76,7 +76,7 @@ const awaited: Directed = {
     stage.set("cache");
     stage.runFor(3000);
     for (const mode of ["linearizable", "any"] as const) {
-      const answer = answerText(call(stage, interim, getRequest("key-0", mode, jobs)));
+      const answer = statusText(call(stage, interim, getRequest("key-0", mode, jobs)));
       stage.demand(answer === "NOT_ENOUGH_REPLICAS", "I44", `a closed shard returned ${answer}`);
     }
     // Use the read path of a backup.
@@ -92,7 +92,7 @@ const awaited: Directed = {
     requireOutcome(stage, reopened(stage, index), "exact");
     member.disk.journal.delayMsMax = 4;
     stage.runFor(1500);
-    stage.mend([interim], stage.others(interim));
+    stage.reconnect([interim], stage.others(interim));
     written.check();
   },
 };
@@ -104,11 +104,11 @@ const crowded: Directed = {
   script(stage) {
     const fill = (namespace: string, count: number): void => {
       for (let at = 0; at < count; at++) {
-        insist(stage, setRequest(`large-${at}`, "x".repeat(8000), { namespace }));
+        retry(stage, setRequest(`large-${at}`, "x".repeat(8000), { namespace }));
       }
     };
     createDurable(stage, jobs, { max_bytes: "600kb" });
-    const written = new Written(stage).fill(1);
+    const written = new AckedWrites(stage).fill(1);
     fill(jobs, 55);
     written.put("last");
     stage.admin(stage.leader(), "a cache", (admin, options, done) => {
@@ -140,10 +140,10 @@ const abandoned: Directed = {
     awaitInterim(stage);
     endWait(stage);
     requireOutcome(stage, reopened(stage, index), "lost");
-    const written = new Written(stage).fill(1);
+    const written = new AckedWrites(stage).fill(1);
     written.values.set("key-1", undefined);
     member.boot();
-    awaitWhole(stage);
+    awaitHealthy(stage);
     written.check();
     requireOutcome(stage, crashAll(stage), "exact");
     written.check();
@@ -159,12 +159,12 @@ function lagging(journal: JournalMode): Directed {
     script(stage) {
       const written = prepare(stage, { journal, recoveryTimeoutMs: 6000 });
       createDurable(stage, "sessions", { on_loss: "empty" });
-      new Written(stage, "sessions").put("session");
-      const { primary, backups } = castOfShard(stage, 0);
+      new AckedWrites(stage, "sessions").put("session");
+      const { primary, backups } = rolesOfShard(stage, 0);
       for (const to of backups) {
         written.put(`before ${to.id}`);
         stage.drop({ from: primary, to, replication: recordsOf(0) });
-        new Written(stage).put(`without ${to.id}`);
+        new AckedWrites(stage).put(`without ${to.id}`);
         stage.eventually("its removal", () => !isInSync(stage, 0, to));
         // The better offer is the later one.
         to.disk.journal.delayMsMax = to === backups[0] ? 4 : 150;
@@ -191,7 +191,7 @@ const departed: Directed = {
   script(stage) {
     prepare(stage);
     settle(stage);
-    const { primary, backups } = castOfShard(stage, 0);
+    const { primary, backups } = rolesOfShard(stage, 0);
     const { incarnation } = stage.running(backups[0]).driver.member ?? {};
     const isMember = (): boolean =>
       stage.shard(0).recoverySet?.some((one) => one.incarnation === incarnation) === true;

@@ -5,9 +5,9 @@ import type { Directed } from "./directed.js";
 import { displace } from "./lease-steps.js";
 import {
   aboutShard,
-  castOf,
-  castWithoutLeader,
+  pickRoles,
   recordsOf,
+  rolesOffLeader,
   send,
   setRequest,
   settle,
@@ -21,7 +21,7 @@ const replaced: Directed = {
   name: "failover-replaced-primary",
   rule: "§6.4 a fenced takeover serves nothing until the old primary's lease expires",
   script(stage) {
-    const { shard, primary } = castOf(stage);
+    const { shard, primary } = pickRoles(stage);
     settle(stage);
     displace(stage, primary);
     successor(stage, shard, primary);
@@ -33,7 +33,7 @@ const ackAfterLease: Directed = {
   name: "failover-ack-after-lease",
   rule: "§4 a write whose acknowledgements come after the lease is not acked",
   script(stage) {
-    const { shard, primary, leader } = castOf(stage);
+    const { shard, primary, leader } = pickRoles(stage);
     stage.drop({ from: primary, to: leader, kind: "lease" });
     stage.drop({ from: leader, to: primary, kind: "lease" });
     stage.drop({ from: leader, to: primary, kind: "raft" });
@@ -52,7 +52,7 @@ const duringHandOver: Directed = {
   name: "failover-during-hand-over",
   rule: "§6 a failover ends the operation that was in progress on the shard",
   script(stage) {
-    const { shard, primary, backups } = castOf(stage);
+    const { shard, primary, backups } = pickRoles(stage);
     const [target] = backups;
     stage.drop({ from: primary, to: target, replication: recordsOf(shard) });
     const set = { f: "set", value: stage.value() } as const;
@@ -69,7 +69,7 @@ const losesAsync: Directed = {
   name: "failover-loses-async",
   rule: "§6.6 a failover records its data loss and never overstates what survived",
   script(stage) {
-    const { shard, primary } = castOf(stage);
+    const { shard, primary } = pickRoles(stage);
     for (const to of stage.others(primary)) {
       stage.drop({ from: primary, to, replication: recordsOf(shard) });
     }
@@ -85,7 +85,7 @@ const cold: Directed = {
   rule: "§6.7 a shard that is started empty is recorded as a loss",
   knobs: quietLeader,
   script(stage) {
-    const { shard, primary, backups } = castWithoutLeader(stage);
+    const { shard, primary, backups } = rolesOffLeader(stage);
     stage.set(stage.keyIn(shard));
     settle(stage);
     for (const node of [primary, ...backups]) stage.kill(node);
@@ -101,7 +101,7 @@ const awaitsReplicas: Directed = {
   rule: "§6.7 a replica that may come back is awaited before a shard is started empty",
   knobs: quietLeader,
   script(stage) {
-    const { shard, primary, backups } = castWithoutLeader(stage);
+    const { shard, primary, backups } = rolesOffLeader(stage);
     const key = stage.keyIn(shard);
     const value = stage.set(key);
     settle(stage);
@@ -109,17 +109,17 @@ const awaitsReplicas: Directed = {
     stage.runFor(stage.settings.coldAfterMs - 1500);
     for (const node of [primary, ...backups]) stage.resume(node);
     stage.eventually("a primary", () => stage.serves(stage.primary(shard), shard));
-    const answer = stage.get(key);
-    stage.demand(answer === value, "I10", `${key} is ${answer} although its replicas came back`);
+    const actual = stage.get(key);
+    stage.demand(actual === value, "I10", `${key} is ${actual} although its replicas came back`);
   },
 };
 
-const longestCopy: Directed = {
+const longestLog: Directed = {
   name: "failover-longest-copy",
   rule: "§6.2 the in-sync replica with the highest sequence is promoted",
   knobs: quietLeader,
   script(stage) {
-    const { shard, primary, backups } = castWithoutLeader(stage);
+    const { shard, primary, backups } = rolesOffLeader(stage);
     const loose = { namespace: "loose", key: stage.keyIn(shard) };
     settle(stage);
     // The choice is random, so that no tie-breaking rule can find the longer replica by chance.
@@ -131,8 +131,8 @@ const longestCopy: Directed = {
     stage.runFor(50);
     stage.kill(primary);
     successor(stage, shard, primary);
-    const answer = stage.get(loose.key, loose);
-    stage.demand(answer === value, "I20", `a lagging replica won: ${answer}, not ${value}`);
+    const actual = stage.get(loose.key, loose);
+    stage.demand(actual === value, "I20", `a lagging replica won: ${actual}, not ${value}`);
   },
 };
 
@@ -143,5 +143,5 @@ export const failoverScenarios: readonly Directed[] = [
   losesAsync,
   cold,
   awaitsReplicas,
-  longestCopy,
+  longestLog,
 ];

@@ -9,13 +9,13 @@ import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";
 import {
   aboutShard,
-  answerText,
   call,
-  castOf,
   getRequest,
   isInSync,
+  pickRoles,
   setRequest,
   settle,
+  statusText,
 } from "./parts.js";
 import { keyOf } from "./splits.js";
 import type { Stage } from "./stage.js";
@@ -34,8 +34,8 @@ export function beginInvalidation(
   const { process, clock, invalidation } = stage.running(at);
   process.run("client", () => {
     const deadline = instant(clock.now() + timeoutMs);
-    const what = { namespace: "strict", keys: [], tags: [], wholeNamespace: true, soft: false };
-    const options: Invalidation = { ...what, wait: "IN_SYNC", deadline, ...more };
+    const detail = { namespace: "strict", keys: [], tags: [], wholeNamespace: true, soft: false };
+    const options: Invalidation = { ...detail, wait: "IN_SYNC", deadline, ...more };
     invalidation.invalidate(options, (result) => results.push(result));
   });
   return results;
@@ -50,7 +50,7 @@ function invalidate(stage: Stage, at: SimNode, timeoutMs: number): Invalidated {
   return first;
 }
 
-const lateAnswers: Directed = {
+const lostResponses: Directed = {
   name: "fan-out-late-answers",
   rule: "§9 unacknowledged parts are indeterminate, since they may have been applied",
   script(stage) {
@@ -79,7 +79,7 @@ const oneStuck: Directed = {
   rule: "§9 a fan-out reports each shard separately, even if one is stuck",
   knobs: { shards: 12 },
   script(stage) {
-    const { shard, primary, leader } = castOf(stage);
+    const { shard, primary, leader } = pickRoles(stage);
     settle(stage);
     const acks = stage.drop({ to: primary, replication: aboutShard(shard, "ack") });
     const results = invalidate(stage, leader, 450);
@@ -133,7 +133,7 @@ const refusedFirst: Directed = {
     const key = stage.keyIn(1);
     const at = stage.primary(1);
     const set = call(stage, at, setRequest(key, "old", { namespace }));
-    stage.assume(answerText(set) === "STORED", `the value is stored, not ${answerText(set)}`);
+    stage.assume(statusText(set) === "STORED", `the value is stored, not ${statusText(set)}`);
     // Shard 0 has only its primary left, and immediately rejects requests that need two replicas.
     const alone = stage.drop({ replication: aboutShard(0, "ack", "resume") });
     stage.until("a single in-sync replica", () => stage.shard(0).inSync.length === 1);
@@ -145,17 +145,17 @@ const refusedFirst: Directed = {
     acks.discard();
     alone.discard();
     stage.runFor(1000);
-    const now = answerText(
+    const now = statusText(
       call(stage, stage.primary(1), getRequest(key, "linearizable", namespace)),
     );
     const [first] = results;
     const isDenied = first?.ok === false && first.error.outcome === "refused";
-    const what = first?.ok === false ? `${first.error.code} ${first.error.outcome}` : "ok";
-    stage.demand(!isDenied || now === "HIT", "I16", `got ${what}, but the item is a ${now}`);
+    const detail = first?.ok === false ? `${first.error.code} ${first.error.outcome}` : "ok";
+    stage.demand(!isDenied || now === "HIT", "I16", `got ${detail}, but the item is a ${now}`);
   },
 };
 
-const tracesInTheWay: Directed = {
+const manyTraces: Directed = {
   name: "fan-out-traces-in-the-way",
   rule: "§9 invalidations tracked only for tracing do not block wait=all callers",
   knobs: { shards: 2 },
@@ -189,9 +189,10 @@ const tracesInTheWay: Directed = {
     stage.eventually("a response to an invalidation", () => last.length > 0, 4000);
     lag.discard();
     const [first] = last;
-    const why = first?.ok === true ? first.receipt.parts[0]?.error?.message : first?.error.message;
+    const reason =
+      first?.ok === true ? first.receipt.parts[0]?.error?.message : first?.error.message;
     const isDone = first?.ok === true && first.receipt.complete;
-    stage.demand(isDone, "I22", `after ${Math.round(stage.now - began)} ms: ${why}`);
+    stage.demand(isDone, "I22", `after ${Math.round(stage.now - began)} ms: ${reason}`);
   },
 };
 
@@ -218,7 +219,7 @@ const traceOfReplicas: Directed = {
     settle(stage);
     // By then primaries are balanced, and near caches of former primaries have expired.
     stage.runFor(8000);
-    const { shard, leader, primary, backups } = castOf(stage);
+    const { shard, leader, primary, backups } = pickRoles(stage);
     const [behind] = backups;
     const all = reachedIn(stage, leader, invalidate(stage, leader, 1000), shard);
     stage.demand(all.length === 1 + backups.length, "I22", `the trace has only [${all}]`);
@@ -242,14 +243,14 @@ const splitWhileOneLags: Directed = {
       shard,
       primary,
       backups: [behind],
-    } = castOf(stage);
+    } = pickRoles(stage);
     const key = keyOf(stage.shard(shard), "upper");
     stage.set(key);
     stage.runFor(100);
     const lag = stage.drop({ from: primary, to: behind, replication: aboutShard(shard) });
     stage.until("a replica that lags", () => !isInSync(stage, shard, behind));
-    const what = { keys: [utf8(key)], wholeNamespace: false, wait: "ALL" } as const;
-    const results = beginInvalidation(stage, primary, 10_000, what);
+    const detail = { keys: [utf8(key)], wholeNamespace: false, wait: "ALL" } as const;
+    const results = beginInvalidation(stage, primary, 10_000, detail);
     stage.runFor(200);
     stage.assume(results.length === 0, "it waits for the replica that lags");
     // The new shard's replica catches up later than the old one's, as if it had more items.
@@ -262,10 +263,10 @@ const splitWhileOneLags: Directed = {
     stage.until("a response", () => results.length > 0, 12_000);
     const [first] = results;
     const isComplete = first?.ok === true && first.receipt.complete;
-    const answer = answerText(call(stage, behind, getRequest(key, "any")));
+    const answer = statusText(call(stage, behind, getRequest(key, "any")));
     later.discard();
-    const wrong = `the receipt is complete, but ${behind.id} returns ${answer}`;
-    stage.demand(!isComplete || answer !== "HIT", "I23", wrong);
+    const message = `the receipt is complete, but ${behind.id} returns ${answer}`;
+    stage.demand(!isComplete || answer !== "HIT", "I23", message);
   },
 };
 
@@ -278,7 +279,7 @@ const twoKeysOfOneShard: Directed = {
       shard,
       leader,
       backups: [behind],
-    } = castOf(stage);
+    } = pickRoles(stage);
     const [first, last] = [stage.keyIn(shard, "first"), stage.keyIn(shard, "last")];
     for (const key of [first, last]) stage.set(key);
     stage.runFor(100);
@@ -293,12 +294,12 @@ const twoKeysOfOneShard: Directed = {
         [...message.records].some(({ record }) => "key" in record && bytesEqual(record.key, bytes)),
     });
     const keys = [utf8(first), ...between, bytes];
-    const what = { keys, wholeNamespace: false, wait: "ALL" } as const;
-    const results = beginInvalidation(stage, leader, 2000, what);
+    const detail = { keys, wholeNamespace: false, wait: "ALL" } as const;
+    const results = beginInvalidation(stage, leader, 2000, detail);
     stage.eventually("a response to an invalidation", () => results.length > 0, 3000);
     const [result] = results;
     const isComplete = result?.ok === true && result.receipt.complete;
-    const answer = answerText(call(stage, behind, getRequest(last, "any")));
+    const answer = statusText(call(stage, behind, getRequest(last, "any")));
     lag.discard();
     const wrong = `the receipt is complete, but ${behind.id} returns ${answer}`;
     stage.demand(!isComplete || answer !== "HIT", "I23", wrong);
@@ -306,11 +307,11 @@ const twoKeysOfOneShard: Directed = {
 };
 
 export const fanOutScenarios: readonly Directed[] = [
-  lateAnswers,
+  lostResponses,
   oneStuck,
   duringSplit,
   refusedFirst,
-  tracesInTheWay,
+  manyTraces,
   traceOfReplicas,
   splitWhileOneLags,
   twoKeysOfOneShard,

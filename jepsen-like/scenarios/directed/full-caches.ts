@@ -6,7 +6,7 @@ import { settingsForLease } from "../../../src/model/settings.js";
 import { replicasOf } from "../../../src/model/shard-map.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";
-import { castOf } from "./parts.js";
+import { pickRoles } from "./parts.js";
 import { threeRegions } from "./regions.js";
 import type { Stage } from "./stage.js";
 
@@ -73,7 +73,12 @@ function isWithinMemory(stage: Stage): true {
   return true;
 }
 
-function requireKept(stage: Stage, namespace: string, keys: readonly string[], lostMax = 0): void {
+function requirePresent(
+  stage: Stage,
+  namespace: string,
+  keys: readonly string[],
+  lostMax = 0,
+): void {
   const at = [...stage.cluster.nodes.values()].filter(({ running }) => running !== undefined);
   const lost = keys.filter((key) => stage.get(key, { namespace, at }) === undefined).length;
   stage.demand(
@@ -83,9 +88,9 @@ function requireKept(stage: Stage, namespace: string, keys: readonly string[], l
   );
 }
 
-function shardsOn(stage: Stage, node: SimNode, isThere = true): number[] {
+function shardsOn(stage: Stage, node: SimNode, hasReplica = true): number[] {
   return stage.cluster.control.newest.shards
-    .filter((shard) => replicasOf(shard).some((member) => member.node === node.id) === isThere)
+    .filter((shard) => replicasOf(shard).some((member) => member.node === node.id) === hasReplica)
     .map(({ id }) => id);
 }
 
@@ -109,7 +114,7 @@ const readsSurviveFailover: Directed = {
   script(stage) {
     const namespace = "pages";
     create(stage, namespace, { max_items: "8", eviction: "lru", write_concern: "insync" });
-    const { shard, primary } = castOf(stage);
+    const { shard, primary } = pickRoles(stage);
     for (let at = 0; at < 8; at++) stage.set(`old-${at}`, { namespace });
     stage.get("old-0", { namespace });
     stage.runFor(1000);
@@ -122,21 +127,21 @@ const readsSurviveFailover: Directed = {
   },
 };
 
-const unheardGrant: Directed = {
+const delayedGrant: Directed = {
   name: "grant-is-not-heard",
   rule: "§C2 memory is granted again only after its holder has confirmed the lower limit",
   knobs: { lastNodeBytes: mib },
   script(stage) {
     create(stage, "pages", pool);
-    const [deaf, busy, small] = [stage.node(1), stage.node(2), stage.node(3)];
-    stage.hold({ from: small, to: deaf, kind: "memory" });
+    const [stale, busy, small] = [stage.node(1), stage.node(2), stage.node(3)];
+    stage.hold({ from: small, to: stale, kind: "memory" });
     // Its reports still refer to the previous grant.
     for (let round = 0; round < 2; round++) {
       write(stage, { namespace: "pages", count: perMib, shards: [shardLedBy(stage, busy)] });
       if (round === 0)
-        write(stage, { namespace: "pages", count: 2, shards: [shardLedBy(stage, deaf)] });
+        write(stage, { namespace: "pages", count: 2, shards: [shardLedBy(stage, stale)] });
     }
-    write(stage, { namespace: "pages", count: 16, shards: [shardLedBy(stage, deaf)] });
+    write(stage, { namespace: "pages", count: 16, shards: [shardLedBy(stage, stale)] });
     stage.runFor(100);
     isWithinMemory(stage);
   },
@@ -161,13 +166,13 @@ const reservations: Directed = {
     create(stage, "fixed", { max_bytes: "1mb", eviction: "lru" });
     create(stage, "pages", pool);
     create(stage, "jobs", { ...pool, eviction: "none" });
-    requireKept(stage, "pages", write(stage, { namespace: "pages", count: 40 }));
+    requirePresent(stage, "pages", write(stage, { namespace: "pages", count: 40 }));
     const fixed = write(stage, { namespace: "fixed", count: 18 });
     write(stage, { namespace: "pages", count: perMib });
     const jobs = tryToWrite(stage, { namespace: "jobs", count: perMib });
     fixed.push(...write(stage, { namespace: "fixed", count: 9 }));
-    requireKept(stage, "fixed", fixed);
-    requireKept(stage, "jobs", jobs);
+    requirePresent(stage, "fixed", fixed);
+    requirePresent(stage, "jobs", jobs);
   },
 };
 
@@ -183,7 +188,7 @@ const hotBesideFlood: Directed = {
     const hot: string[] = [];
     for (let round = 0; round < 15; round++) {
       hot.push(...write(stage, { namespace: "shop", count: 4, shards: [0] }));
-      requireKept(stage, "shop", hot.slice(-4));
+      requirePresent(stage, "shop", hot.slice(-4));
       stage.runFor(300);
     }
     for (let round = 0; round < 6; round++) {
@@ -191,7 +196,7 @@ const hotBesideFlood: Directed = {
       stage.runFor(300);
     }
     // Its new items look cold until they are read, and LRU then evicts an old one.
-    requireKept(stage, "shop", hot, 3);
+    requirePresent(stage, "shop", hot, 3);
   },
 };
 
@@ -208,7 +213,7 @@ const smallAmongLarge: Directed = {
       shards: shardsOn(stage, small, false),
     });
     write(stage, { namespace: "pages", count: 2 * perMib, shards: shardsOn(stage, small) });
-    requireKept(stage, "pages", old);
+    requirePresent(stage, "pages", old);
   },
 };
 
@@ -220,7 +225,7 @@ const replacement: Directed = {
     create(stage, "pages", pool);
     write(stage, { namespace: "pages", count: 2 * perMib });
     const hot = write(stage, { namespace: "pages", count: 12 });
-    requireKept(stage, "pages", hot);
+    requirePresent(stage, "pages", hot);
     stage.runFor(600);
     const lost = stage.others(stage.leader())[0] ?? stage.node(3);
     stage.kill(lost);
@@ -229,7 +234,7 @@ const replacement: Directed = {
         ({ inSync }) => inSync.filter(({ node }) => node !== lost.id).length === 2,
       );
     stage.eventually("all replicas", () => isWithinMemory(stage) && isRestored(), 60_000);
-    requireKept(stage, "pages", hot);
+    requirePresent(stage, "pages", hot);
   },
 };
 
@@ -254,7 +259,7 @@ const cannotSucceed: Directed = {
       stage.runFor(300);
     }
     pages.push(...write(stage, { namespace: "pages", count: 8, shards: shardsOn(stage, small) }));
-    requireKept(stage, "pages", pages);
+    requirePresent(stage, "pages", pages);
     const others = shardsOn(stage, small).filter((one) => one !== shard);
     tryToWrite(stage, { namespace: "jobs", count: perMib + 8, shards: others });
     write(stage, { namespace: "jobs", count: 8, shards: [shard] });
@@ -297,7 +302,7 @@ const onlyWithTtl: Directed = {
     write(stage, { namespace, count: 16, ttlMs: 600_000 });
     persistent.push(...tryToWrite(stage, { namespace, count: 8 }));
     stage.demand(persistent.length === 31, "I42", `${persistent.length} items without a TTL fit`);
-    requireKept(stage, namespace, persistent);
+    requirePresent(stage, namespace, persistent);
   },
 };
 
@@ -313,9 +318,9 @@ const moveOffFullNode: Directed = {
     const target = stage.others(small).find((node) => !shardsOn(stage, node).includes(moved));
     stage.move(moved, target ?? small);
     stage.until("the end of the move", () => !shardsOn(stage, small).includes(moved));
-    const begun = stage.cluster.scheduler.now;
+    const startedAt = stage.cluster.scheduler.now;
     write(stage, { namespace: "pages", count: 16, shards: shardsOn(stage, small) });
-    const ms = stage.cluster.scheduler.now - begun;
+    const ms = stage.cluster.scheduler.now - startedAt;
     stage.demand(ms < stage.settings.leaseMs, "I22", `writes waited ${ms} ms for memory`);
   },
 };
@@ -344,8 +349,8 @@ const shortAbsence: Directed = {
     for (const node of [stage.node(3), stage.leader()]) {
       stage.cut([node], stage.others(node));
       stage.runFor(6000);
-      stage.mend([node], stage.others(node));
-      stage.eventually("a healthy cluster", () => stage.isWhole());
+      stage.reconnect([node], stage.others(node));
+      stage.eventually("a healthy cluster", () => stage.isHealthy());
     }
     const left = storedBytes(stage);
     stage.demand(left >= before, "I42", `${left} of ${before} bytes are left`);
@@ -380,8 +385,8 @@ const stalledSessions: Directed = {
     stage.pause(holder);
     stage.runFor(6000);
     stage.resume(holder);
-    stage.eventually("a healthy cluster", () => stage.isWhole());
-    requireKept(stage, "sessions", sessions);
+    stage.eventually("a healthy cluster", () => stage.isHealthy());
+    requirePresent(stage, "sessions", sessions);
     stage.kill(holder);
     stage.eventually("a cold start", () =>
       stage.others(holder).some((one) => stage.serves(one, id)),
@@ -397,7 +402,7 @@ const idleNamespace: Directed = {
     create(stage, "old", pool);
     create(stage, "pages", pool);
     write(stage, { namespace: "old", count: 2 * perMib });
-    requireKept(stage, "pages", write(stage, { namespace: "pages", count: 72 }));
+    requirePresent(stage, "pages", write(stage, { namespace: "pages", count: 72 }));
   },
 };
 
@@ -408,7 +413,7 @@ export const fullCacheScenarios: readonly Directed[] = [
   idleNamespace,
   moveOffFullNode,
   readsSurviveFailover,
-  unheardGrant,
+  delayedGrant,
   silentNode,
   reservations,
   hotBesideFlood,

@@ -6,36 +6,36 @@ import type { Directed } from "./directed.js";
 import { displace, untilGranted } from "./lease-steps.js";
 import {
   aboutShard,
-  type Cast,
-  castOf,
-  comes,
   getRequest,
   isInSync,
+  pickRoles,
   recordsOf,
+  type ShardRoles,
   send,
   setRequest,
   settle,
   successor,
+  waitFor,
 } from "./parts.js";
 import type { Stage } from "./stage.js";
 
 /** Stops new commits from reaching the primary, but not the other nodes. */
-function withholdCommits(stage: Stage, { leader, primary }: Cast) {
+function withholdCommits(stage: Stage, { leader, primary }: ShardRoles) {
   return stage.hold({ from: leader, to: primary, kind: "raft" });
 }
 
 /** Runs until the leader asks the primary to release the shard. */
-function untilAsked(stage: Stage, { leader, primary }: Cast): void {
-  const asked = stage.watch({
+function untilReleaseRequest(stage: Stage, { leader, primary }: ShardRoles): void {
+  const requests = stage.watch({
     from: leader,
     to: primary,
     lease: ({ kind }) => kind === "release-request",
   });
-  stage.until("a request to release", () => asked.seen > 0);
+  stage.until("a request to release", () => requests.seen > 0);
 }
 
 /** Whether the primary's current process has released the shard at its epoch. */
-function hasReleased(stage: Stage, { shard, primary }: Cast): boolean {
+function hasReleased(stage: Stage, { shard, primary }: ShardRoles): boolean {
   return (
     stage
       .running(primary)
@@ -48,11 +48,11 @@ const withoutRelease: Directed = {
   name: "hand-over-without-release",
   rule: "§7 no Transfer before the leader itself received the Release",
   script(stage) {
-    const cast = castOf(stage);
-    const unaware = withholdCommits(stage, cast);
+    const cast = pickRoles(stage);
+    const commits = withholdCommits(stage, cast);
     stage.handOver(cast.shard, cast.backups[0]);
     stage.runFor(400);
-    unaware.release();
+    commits.release();
   },
 };
 
@@ -60,7 +60,7 @@ const behind: Directed = {
   name: "hand-over-behind",
   rule: "§7 a primary releases once every in-sync member has caught up",
   script(stage) {
-    const { shard, primary, backups } = castOf(stage);
+    const { shard, primary, backups } = pickRoles(stage);
     for (const to of backups) stage.drop({ from: primary, to, replication: recordsOf(shard) });
     stage.set(stage.keyIn(shard), { namespace: "loose", at: [primary] });
     stage.handOver(shard, backups[0]);
@@ -72,30 +72,30 @@ const reads: Directed = {
   name: "hand-over-reads",
   rule: "§7 after its release a primary neither serves nor drops its data before the entry",
   script(stage) {
-    const cast = castOf(stage);
+    const cast = pickRoles(stage);
     const { shard, primary, backups } = cast;
     const key = stage.keyIn(shard);
     stage.set(key);
     stage.handOver(shard, backups[0]);
-    untilAsked(stage, cast);
-    const unaware = withholdCommits(stage, cast);
+    untilReleaseRequest(stage, cast);
+    const commits = withholdCommits(stage, cast);
     for (let i = 0; i < 8; i++) {
       send(stage, primary, { kind: "data", request: getRequest(key), epoch: 0 });
       stage.runFor(20);
     }
-    unaware.release();
+    commits.release();
     stage.get(key);
   },
 };
 
-const notHeard: Directed = {
+const commitWithheld: Directed = {
   name: "hand-over-not-heard",
   rule: "§7 only a committed entry ends the pause, never the source's own clock",
   script(stage) {
-    const cast = castOf(stage);
+    const cast = pickRoles(stage);
     stage.handOver(cast.shard, cast.backups[0]);
-    untilAsked(stage, cast);
-    const unaware = withholdCommits(stage, cast);
+    untilReleaseRequest(stage, cast);
+    const commits = withholdCommits(stage, cast);
     stage.until("a release", () => hasReleased(stage, cast));
     // A confirmation would also bring the newer map.
     const { leader, primary } = cast;
@@ -105,13 +105,13 @@ const notHeard: Directed = {
       lease: ({ kind }) => kind === "confirmation",
     });
     // A primary that resumed on its own would serve these in the epoch that it released.
-    for (let asked = 0; asked < 30; asked++) {
+    for (let requests = 0; requests < 30; requests++) {
       stage.runFor(25);
-      const request = setRequest(stage.keyIn(cast.shard), `late ${asked}`);
+      const request = setRequest(stage.keyIn(cast.shard), `late ${requests}`);
       send(stage, primary, { kind: "data", request, epoch: 0 });
     }
     grants.release();
-    unaware.release();
+    commits.release();
   },
 };
 
@@ -119,7 +119,7 @@ const heldReplies: Directed = {
   name: "hand-over-held-replies",
   rule: "§7 replies still held at the release are never sent in that epoch (I13)",
   script(stage) {
-    const cast = castOf(stage);
+    const cast = pickRoles(stage);
     const { shard, primary, leader, backups } = cast;
     const grants = stage.hold({
       from: leader,
@@ -134,13 +134,13 @@ const heldReplies: Directed = {
     stage.handOver(shard, backups[0]);
     const { driver, process } = stage.running(primary);
     stage.until("the end of a lease", () => !process.observe(() => driver.holdsLease()));
-    const unaware = withholdCommits(stage, cast);
+    const commits = withholdCommits(stage, cast);
     late.release();
     stage.until("a release", () => hasReleased(stage, cast));
     grants.flush();
     stage.runFor(100);
     grants.release();
-    unaware.release();
+    commits.release();
   },
 };
 
@@ -148,7 +148,7 @@ const targetDies: Directed = {
   name: "hand-over-target-dies",
   rule: "§7 an Abort installs the old primary at a new epoch",
   script(stage) {
-    const cast = castOf(stage);
+    const cast = pickRoles(stage);
     const { shard, primary, backups } = cast;
     const [target] = backups;
     stage.drop({ from: primary, to: target, replication: recordsOf(shard) });
@@ -156,7 +156,7 @@ const targetDies: Directed = {
     stage.begin({ key: stage.keyIn(shard), action: set, at: [primary] });
     stage.runFor(20);
     stage.handOver(shard, target);
-    untilAsked(stage, cast);
+    untilReleaseRequest(stage, cast);
     stage.kill(target);
     stage.eventually("an end of the handover", () => stage.serves(primary, shard));
     stage.set(stage.keyIn(shard, "after"));
@@ -167,7 +167,7 @@ const twice: Directed = {
   name: "hand-over-twice",
   rule: "§7 a Release counts for its own epoch and operation, not for the next",
   script(stage) {
-    const cast = castOf(stage);
+    const cast = pickRoles(stage);
     const { shard, primary, backups } = cast;
     const [lost, target = lost] = backups;
     const { epoch } = stage.shard(shard);
@@ -186,12 +186,12 @@ const twice: Directed = {
     // If it learned of the shrink and the abort at once, it never released.
     if (released.seen === 0) return;
     // The leader still relies on the last heartbeat that it received.
-    const silence = stage.hold({ from: primary, lease: ({ kind }) => kind === "heartbeat" });
-    const unaware = stage.hold({ from: stage.leader(), to: primary, kind: "raft" });
+    const heartbeats = stage.hold({ from: primary, lease: ({ kind }) => kind === "heartbeat" });
+    const commits = stage.hold({ from: stage.leader(), to: primary, kind: "raft" });
     stage.handOver(shard, target);
-    comes(stage, () => stage.serves(target, shard), 300);
-    silence.release();
-    unaware.release();
+    waitFor(stage, () => stage.serves(target, shard), 300);
+    heartbeats.release();
+    commits.release();
   },
 };
 
@@ -199,7 +199,7 @@ const whileWaiting: Directed = {
   name: "hand-over-while-waiting",
   rule: "§6.4 a primary that waits for a deposed lease to end does not release",
   script(stage) {
-    const { shard, primary, backups } = castOf(stage);
+    const { shard, primary, backups } = pickRoles(stage);
     settle(stage);
     untilGranted(stage, primary);
     displace(stage, primary);
@@ -220,11 +220,11 @@ const whileWaiting: Directed = {
   },
 };
 
-const plannedEnd: Directed = {
+const gracefulStop: Directed = {
   name: "hand-over-planned-end",
   rule: "§6 a graceful shutdown hands over all primaries without data loss",
   script(stage) {
-    const { shard, primary } = castOf(stage);
+    const { shard, primary } = pickRoles(stage);
     const loose = { namespace: "loose", key: stage.keyIn(shard) };
     const value = stage.set(loose.key, loose);
     primary.terminate();
@@ -233,8 +233,8 @@ const plannedEnd: Directed = {
     const { history } = stage.cluster.control.newest;
     const isClean = !history.some(({ kind }) => kind === "failover");
     stage.demand(isClean, "I22", "a graceful shutdown caused a failover");
-    const answer = stage.get(loose.key, loose);
-    stage.demand(answer === value, "I20", `${loose.key} is ${answer} after a shutdown`);
+    const actual = stage.get(loose.key, loose);
+    stage.demand(actual === value, "I20", `${loose.key} is ${actual} after a shutdown`);
   },
 };
 
@@ -243,7 +243,7 @@ const dropsLate: Directed = {
   rule: "§7 a replica that was removed is kept for two leases, and serves no reads meanwhile",
   knobs: { nodes: 4, voters: 3, shards: 8 },
   script(stage) {
-    const { shard, primary, backups } = castOf(stage);
+    const { shard, primary, backups } = pickRoles(stage);
     const [removed] = backups;
     const key = stage.keyIn(shard);
     stage.set(key);
@@ -251,16 +251,16 @@ const dropsLate: Directed = {
     stage.cut([removed], stage.others(removed));
     stage.until("a shrink", () => !isInSync(stage, shard, removed));
     stage.until("another replica", () => stage.shard(shard).inSync.length === 3);
-    stage.mend([removed], stage.others(removed));
+    stage.reconnect([removed], stage.others(removed));
     const replica = () => stage.running(removed).driver.shard(shard as never);
     stage.until("the removal of a replica", () => replica()?.replica.role() === "none", 10_000);
     // The node may soon get the shard again: that would be another replica.
-    const kept = replica();
+    const original = replica();
     const value = stage.set(key);
-    const answer = stage.get(key, { linearizable: false, at: [removed] });
-    stage.demand(answer === value, "I14", `a removed replica returned ${answer}, not ${value}`);
+    const actual = stage.get(key, { linearizable: false, at: [removed] });
+    stage.demand(actual === value, "I14", `a removed replica returned ${actual}, not ${value}`);
     stage.runFor(stage.settings.leaseMs);
-    stage.demand(replica() === kept, "I14", "a replica was dropped within two leases");
+    stage.demand(replica() === original, "I14", "a replica was dropped within two leases");
   },
 };
 
@@ -268,11 +268,11 @@ export const handOverScenarios: readonly Directed[] = [
   withoutRelease,
   behind,
   reads,
-  notHeard,
+  commitWithheld,
   heldReplies,
   targetDies,
   twice,
   whileWaiting,
-  plannedEnd,
+  gracefulStop,
   dropsLate,
 ];

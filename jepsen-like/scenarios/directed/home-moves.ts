@@ -36,21 +36,21 @@ function problem(stage: Stage): string | undefined {
 }
 
 /** Requests another home region, as an operator would. Returns the response once it arrives. */
-function askFor(stage: Stage, node: SimNode, home: string): { ok: boolean | undefined } {
-  const answer: { ok: boolean | undefined } = { ok: undefined };
+function requestHome(stage: Stage, node: SimNode, home: string): { ok: boolean | undefined } {
+  const response: { ok: boolean | undefined } = { ok: undefined };
   const { process, clock, cluster } = stage.running(node);
   process.run("client", () => {
     const unchanged = { leaseMs: undefined, copies: undefined, autoUpgrade: undefined };
     const deadline = (clock.now() + 8000) as never;
-    const terms = { requestId: "", basisIndex: 0, deadline };
-    cluster.change({ ...unchanged, home }, terms, ({ ok }) => {
-      answer.ok = ok;
+    const options = { requestId: "", basisIndex: 0, deadline };
+    cluster.change({ ...unchanged, home }, options, ({ ok }) => {
+      response.ok = ok;
     });
   });
-  return answer;
+  return response;
 }
 
-function begin(stage: Stage): void {
+function setUp(stage: Stage): void {
   stage.until("version 3", () => stage.cluster.control.newest.clusterVersion >= 3);
   stage.until("voters in the home region", () => problem(stage) === undefined);
 }
@@ -62,35 +62,35 @@ const votesFirst: Directed = {
   rule: "§13 a region becomes home only after the voters have moved",
   knobs: twoRegions,
   script(stage) {
-    begin(stage);
-    const [asked = stage.node(3)] = stage.region("us");
-    const answer = askFor(stage, asked, "us");
+    setUp(stage);
+    const [contact = stage.node(3)] = stage.region("us");
+    const response = requestHome(stage, contact, "us");
     stage.until("another home", () => homeOf(stage) === "us");
     const wrong = votersOf(stage).length > 0 ? problem(stage) : undefined;
     stage.demand(wrong === undefined, "I22", `us is home, and ${wrong}`);
-    stage.until("a response", () => answer.ok !== undefined);
-    stage.demand(answer.ok === true, "I22", "the change of home region was rejected");
+    stage.until("a response", () => response.ok !== undefined);
+    stage.demand(response.ok === true, "I22", "the change of home region was rejected");
   },
 };
 
-const endsBetween: Directed = {
+const abandoned: Directed = {
   name: "regions-home-move-given-up",
   rule: "§13 voters move back if the change of home region is abandoned",
   knobs: twoRegions,
   script(stage) {
-    begin(stage);
-    const abroad = stage.region("us");
-    const remoteVotes = () => abroad.filter(({ id }) => votersOf(stage).includes(id)).length;
-    const [asked = stage.node(3)] = abroad;
-    askFor(stage, asked, "us");
+    setUp(stage);
+    const remote = stage.region("us");
+    const remoteVotes = () => remote.filter(({ id }) => votersOf(stage).includes(id)).length;
+    const [contact = stage.node(3)] = remote;
+    requestHome(stage, contact, "us");
     stage.until("moved voters", () => remoteVotes() === 2);
-    stage.kill(asked);
+    stage.kill(contact);
     stage.runFor(500);
     stage.assume(homeOf(stage) === "eu", "home has not moved yet");
-    asked.boot();
-    const isWell = () => problem(stage) === undefined;
-    stage.eventually("voters back in the home region", isWell, 20_000);
+    contact.boot();
+    const isPlaced = () => problem(stage) === undefined;
+    stage.eventually("voters back in the home region", isPlaced, 20_000);
   },
 };
 
-export const homeMoveScenarios: readonly Directed[] = [votesFirst, endsBetween];
+export const homeMoveScenarios: readonly Directed[] = [votesFirst, abandoned];

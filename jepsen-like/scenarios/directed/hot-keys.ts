@@ -19,12 +19,12 @@ const knobs = {
   requestMs: 2,
 } as const;
 /** A hot key must be detected within this time. */
-const foundMs = 2100;
+const detectionMs = 2100;
 
 /** Clients that read the same key, at the given combined rate. */
 function fleet(stage: Stage, key: () => string, perSecond: number): readonly SimHot[] {
-  const { scheduler, random, door, nodes, facts, nearAnswers: answers } = stage.cluster;
-  const common = { scheduler, door, nodes, facts, answers, key, namespace: "strict" };
+  const { scheduler, random, listener, nodes, facts, nearHits: answers } = stage.cluster;
+  const common = { scheduler, listener, nodes, facts, answers, key, namespace: "strict" };
   const everyMs = 4000 / perSecond;
   const clients = [1, 2, 3, 4].map((id) => {
     return new SimHot({ ...common, id, random: random.fork(), everyMs });
@@ -34,16 +34,16 @@ function fleet(stage: Stage, key: () => string, perSecond: number): readonly Sim
 }
 
 /** The key's hot key state on its primary. */
-function treated(stage: Stage, shard: number, key: string) {
+function hotState(stage: Stage, shard: number, key: string) {
   const list = stage.primary(shard).running?.driver.hotKeys.list ?? [];
   return list.find((one) => bytesEqual(one.key, utf8(key)));
 }
 
 function untilHot(stage: Stage, shard: number, key: string): void {
   const from = stage.now;
-  stage.eventually(`${key} is hot`, () => treated(stage, shard, key) !== undefined);
+  stage.eventually(`${key} is hot`, () => hotState(stage, shard, key) !== undefined);
   const after = Math.round(stage.now - from);
-  stage.demand(after <= foundMs, "I30", `${key} was found hot after ${after} ms`);
+  stage.demand(after <= detectionMs, "I30", `${key} was found hot after ${after} ms`);
 }
 
 function sum(clients: readonly SimHot[], count: "nearReads" | "nodeReads"): number {
@@ -64,11 +64,11 @@ const persistent: Directed = {
     const before = sum(clients, "nodeReads");
     for (let second = 0; second < 40; second++) {
       stage.runFor(1000);
-      const isHot = treated(stage, shard, key) !== undefined;
+      const isHot = hotState(stage, shard, key) !== undefined;
       stage.demand(isHot, "I30", `${key} is no longer hot under the same load`);
     }
-    const asked = sum(clients, "nodeReads") - before;
-    stage.demand(asked < 400, "I30", `nodes served ${asked} reads of a near-cached key`);
+    const reads = sum(clients, "nodeReads") - before;
+    stage.demand(reads < 400, "I30", `nodes served ${reads} reads of a near-cached key`);
     for (const client of clients) client.stop();
   },
 };
@@ -83,10 +83,10 @@ const moving: Directed = {
       stage.set(key);
       return { id, key };
     });
-    let present = holders[0]?.key ?? "";
-    const clients = fleet(stage, () => present, 400);
+    let current = holders[0]?.key ?? "";
+    const clients = fleet(stage, () => current, 400);
     for (const { id, key } of holders) {
-      present = key;
+      current = key;
       const from = stage.now;
       untilHot(stage, id, key);
       stage.set(key);
@@ -105,14 +105,14 @@ const rewritten: Directed = {
     const key = stage.keyIn(shard);
     stage.set(key);
     const clients = fleet(stage, () => key, 200);
-    const writeOn = (milliseconds: number): void => {
+    const writeFor = (milliseconds: number): void => {
       for (const end = stage.now + milliseconds; stage.now < end; stage.runFor(3)) stage.set(key);
     };
-    writeOn(3000);
-    const treatment = treated(stage, shard, key);
-    stage.demand(treatment?.isKept === false, "I30", `${key} is write-heavy but near-cached`);
+    writeFor(3000);
+    const state = hotState(stage, shard, key);
+    stage.demand(state?.isKept === false, "I30", `${key} is write-heavy but near-cached`);
     const before = sum(clients, "nearReads");
-    writeOn(2000);
+    writeFor(2000);
     const near = sum(clients, "nearReads") - before;
     stage.demand(near === 0, "I30", `${near} near cache hits on a write-heavy key`);
     for (const client of clients) client.stop();
@@ -137,8 +137,8 @@ const orphaned: Directed = {
     const before = sum(clients, "nodeReads");
     untilHot(stage, shard, key);
     stage.runFor(2000);
-    const asked = sum(clients, "nodeReads") - before;
-    stage.demand(asked < 400, "I30", `nodes served ${asked} reads after the failover`);
+    const reads = sum(clients, "nodeReads") - before;
+    stage.demand(reads < 400, "I30", `nodes served ${reads} reads after the failover`);
     for (const client of clients) client.stop();
   },
 };
@@ -157,7 +157,7 @@ const strict: Directed = {
     stage.runFor(1000);
     stage.assume(client !== undefined && client.nearReads > 0, `${old} is near-cached`);
     // It misses the change, and its cached value may be used for almost a second more.
-    if (client !== undefined) client.isStill = true;
+    if (client !== undefined) client.isPaused = true;
     const value = stage.set(key);
     let seen: string | undefined;
     client?.read(undefined, (answer) => {
@@ -187,7 +187,7 @@ function readAt(stage: Stage, node: SimNode, key: string) {
   return { value: fromUtf8(reply.value), by: reply.servedBy.node };
 }
 
-const remembered: Directed = {
+const cachedRead: Directed = {
   name: "remembered-read-age",
   rule: "§15 a cached response respects the reader's staleness bound",
   knobs,
@@ -214,5 +214,5 @@ export const hotKeyScenarios: readonly Directed[] = [
   rewritten,
   orphaned,
   strict,
-  remembered,
+  cachedRead,
 ];

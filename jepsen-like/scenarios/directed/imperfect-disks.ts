@@ -6,21 +6,21 @@ import type { SimNode } from "../../world/sim/sim-node.js";
 import { acceptDamage } from "../faults/journal-faults.js";
 import type { Directed } from "./directed.js";
 import {
-  awaitWhole,
+  AckedWrites,
+  awaitHealthy,
   beginPut,
   crashAll,
   createDurable,
   indexOf,
-  insist,
   isStored,
   jobs,
   knobsWith,
   prepare,
   reopened,
   requireOutcome,
-  Written,
+  retry,
 } from "./durable-parts.js";
-import { castOfShard } from "./parts.js";
+import { rolesOfShard } from "./parts.js";
 import type { Stage } from "./stage.js";
 
 function killAll(stage: Stage): number {
@@ -29,7 +29,7 @@ function killAll(stage: Stage): number {
 }
 
 function requireSetAside(stage: Stage, { id, disk }: SimNode, files: readonly Uint8Array[]): void {
-  awaitWhole(stage);
+  awaitHealthy(stage);
   stage.runFor(2000);
   const kept = Array.from(disk.journal.setAside.values(), byteText);
   const hasAll = files.every((file) => kept.includes(byteText(file)));
@@ -43,7 +43,7 @@ const truncated: Directed = {
   script(stage) {
     const written = prepare(stage, { journal: "synced", recoveryTimeoutMs: 1000 });
     const node = stage.primary(0);
-    new Written(stage).put("cut off");
+    new AckedWrites(stage).put("cut off");
     const index = killAll(stage);
     node.disk.journal.truncate(0.99);
     const files = node.disk.journal.contents();
@@ -64,7 +64,7 @@ const outdated: Directed = {
   knobs: knobsWith(2),
   script(stage) {
     const written = prepare(stage);
-    const { primary, backups } = castOfShard(stage, 0);
+    const { primary, backups } = rolesOfShard(stage, 0);
     const putBack = backups[0].disk.journal.backUp();
     written.put("later");
     const index = killAll(stage);
@@ -75,7 +75,7 @@ const outdated: Directed = {
     primary.boot();
     requireOutcome(stage, reopened(stage, index), "exact");
     written.check();
-    awaitWhole(stage);
+    awaitHealthy(stage);
     const isTidy = stage.others().every(({ disk }) => disk.journal.setAside.size === 0);
     stage.demand(isTidy, "I22", "a confirmed recovery has set a journal aside");
   },
@@ -87,9 +87,9 @@ const late: Directed = {
   knobs: knobsWith(2),
   script(stage) {
     prepare(stage, { recoveryTimeoutMs: 1000 });
-    const { primary, backups } = castOfShard(stage, 0);
+    const { primary, backups } = rolesOfShard(stage, 0);
     const putBack = backups[0].disk.journal.backUp();
-    new Written(stage).put("later");
+    new AckedWrites(stage).put("later");
     const index = killAll(stage);
     putBack();
     const files = primary.disk.journal.contents();
@@ -132,7 +132,7 @@ function damagedAnywhere(replicas: number): Directed {
         else journal.truncate(random.float());
         const files = journal.contents();
         cluster.bootAll();
-        awaitWhole(stage);
+        awaitHealthy(stage);
         const isLossy = cluster.control.newest.losses.some(({ toEpoch, durable }) => {
           return toEpoch > index && (durable === "lossy" || durable === "lost");
         });
@@ -149,7 +149,7 @@ const powerCut: Directed = {
   knobs: knobsWith(1),
   script(stage) {
     createDurable(stage, jobs, { on_loss: "empty" });
-    const written = new Written(stage).fill(4);
+    const written = new AckedWrites(stage).fill(4);
     requireOutcome(stage, crashAll(stage, { power: "lost" }), "exact");
     written.check();
   },
@@ -166,7 +166,7 @@ const hung: Directed = {
     node.disk.journal.hangsUntil = stage.now + 10_000;
     beginPut(stage, node, "stuck", "");
     stage.eventually("a failover", () => stage.shard(0).primary?.node !== node.id, 8000);
-    awaitWhole(stage);
+    awaitHealthy(stage);
     written.check();
   },
 };
@@ -203,7 +203,7 @@ const full: Directed = {
       const asking = beginPut(stage, node, "growth", "");
       stage.until("a response", () => asking.answer !== undefined);
       stage.demand(!isStored(asking), "I22", "a nearly full disk took more data");
-      insist(stage, { kind: "delete", namespace: jobs, key: utf8(key) });
+      retry(stage, { kind: "delete", namespace: jobs, key: utf8(key) });
       written.values.set(key, undefined);
       requireOutcome(stage, crashAll(stage), "exact");
       written.check();
@@ -223,13 +223,13 @@ const fullEverywhere: Directed = {
     written.fill(8);
     for (const { disk } of stage.others()) disk.journal.capacity = 1024 ** 2;
     for (const key of ["key-0", "key-1", "key-2"]) {
-      insist(stage, { kind: "delete", namespace: jobs, key: utf8(key) });
+      retry(stage, { kind: "delete", namespace: jobs, key: utf8(key) });
       written.values.set(key, undefined);
       stage.runFor(2000);
     }
     for (const { disk } of stage.others()) disk.journal.capacity = Number.POSITIVE_INFINITY;
     written.put("resumed");
-    awaitWhole(stage);
+    awaitHealthy(stage);
     requireOutcome(stage, crashAll(stage), "exact");
     written.check();
   },
@@ -241,7 +241,7 @@ const enabled: Directed = {
   knobs: knobsWith(1),
   script(stage) {
     createDurable(stage, jobs, { durable: "false" });
-    const written = new Written(stage).fill(60);
+    const written = new AckedWrites(stage).fill(60);
     stage.admin(stage.leader(), "durable=true", (admin, options, done) => {
       admin.setNamespace(
         { name: jobs, config: { durable: "true" }, expectVersion: 0 },

@@ -5,26 +5,26 @@ import { utf8 } from "../../../src/base/bytes.js";
 import { acceptDamage } from "../faults/journal-faults.js";
 import type { Directed } from "./directed.js";
 import {
-  awaitWhole,
+  AckedWrites,
+  awaitHealthy,
   beginPut,
   crashAll,
   createDurable,
-  insist,
   isStored,
   jobs,
   knobsWith,
   prepare,
   read,
   requireOutcome,
-  Written,
+  retry,
 } from "./durable-parts.js";
 import {
-  castOfShard,
-  comeBack,
   depose,
   isInSync,
   recordsOf,
+  rejoin,
   restart,
+  rolesOfShard,
   setRequest,
   settle,
 } from "./parts.js";
@@ -37,8 +37,8 @@ const synced: Directed = {
   script(stage) {
     const written = prepare(stage, { journal: "synced" });
     for (const role of ["primary", "backup"]) {
-      awaitWhole(stage);
-      const { primary, backups } = castOfShard(stage, 0);
+      awaitHealthy(stage);
+      const { primary, backups } = rolesOfShard(stage, 0);
       const survivor = role === "primary" ? primary : backups[0];
       survivor.disk.journal.hangsUntil = stage.now + 400;
       const asking = beginPut(stage, primary, role, "late");
@@ -63,20 +63,20 @@ const refilled: Directed = {
   knobs: knobsWith(3),
   script(stage) {
     const written = prepare(stage);
-    const [survivor] = castOfShard(stage, 0).backups;
+    const [survivor] = rolesOfShard(stage, 0).backups;
     stage.kill(survivor);
     written.put("missed");
     restart(stage, 0, survivor);
     requireOutcome(stage, crashAll(stage, { survivor }), "exact");
     written.check();
 
-    awaitWhole(stage);
+    awaitHealthy(stage);
     settle(stage);
-    const cast = castOfShard(stage, 0);
+    const cast = rolesOfShard(stage, 0);
     const next = depose(stage, cast, () => beginPut(stage, cast.primary, "diverged", "lost"));
     // The request is not retried after its deadline.
     stage.runFor(3000);
-    comeBack(stage, cast, next);
+    rejoin(stage, cast, next);
     stage.eventually("its return", () => isInSync(stage, 0, cast.primary));
     written.values.set("diverged", read(stage, "diverged"));
     requireOutcome(stage, crashAll(stage, { survivor: cast.primary }), "exact");
@@ -114,7 +114,7 @@ const enabled: Directed = {
   knobs: knobsWith(2),
   script(stage) {
     createDurable(stage, jobs, { durable: "false" });
-    const written = new Written(stage).fill(24);
+    const written = new AckedWrites(stage).fill(24);
     const size = stage.others().reduce((sum, { disk }) => sum + disk.journal.bytes, 0);
     stage.demand(size === 0, "I44", "a namespace that is not durable wrote a journal");
     makeDurable(stage);
@@ -132,8 +132,8 @@ const beside: Directed = {
   script(stage) {
     createDurable(stage, jobs, { durable: "false" });
     createDurable(stage, "sessions", { on_loss: "empty" });
-    new Written(stage).fill(24);
-    const written = new Written(stage, "sessions").fill(4);
+    new AckedWrites(stage).fill(24);
+    const written = new AckedWrites(stage, "sessions").fill(4);
     stage.runFor(1500);
     makeDurable(stage);
     requireOutcome(stage, crashAll(stage), "lossy");
@@ -149,7 +149,7 @@ const flushed: Directed = {
     createDurable(stage, jobs, { durable: "false" });
     for (let at = 0; at < 12; at++) {
       const more = { namespace: jobs, ttl: 15_000 };
-      insist(stage, setRequest(`key-${at}`, "x".repeat(4000), more));
+      retry(stage, setRequest(`key-${at}`, "x".repeat(4000), more));
     }
     makeDurable(stage);
     const { journal } = stage.primary(0).disk;
@@ -209,7 +209,7 @@ const powerCut: Directed = {
   script(stage) {
     const written = prepare(stage);
     const { journal } = stage.primary(0).disk;
-    const churn = new Written(stage);
+    const churn = new AckedWrites(stage);
     for (let round = 0; round < 4; round++) {
       stage.eventually("a single segment", () => journal.fileCount === 1);
       // The end of the old segment is not synced, and a part of the new one may be on disk.
@@ -247,13 +247,13 @@ const resharded: Directed = {
   script(stage) {
     const written = prepare(stage);
     for (const shards of [2, 1]) {
-      awaitWhole(stage);
+      awaitHealthy(stage);
       if (shards === 2) stage.split(0);
       else stage.merge(0, 1);
       stage.eventually("the new shards", () => stage.cluster.shardCount === shards);
       written.put(stage.keyIn(shards - 1, "later"));
       const key = `key-${shards}`;
-      insist(stage, { kind: "delete", namespace: jobs, key: utf8(key) });
+      retry(stage, { kind: "delete", namespace: jobs, key: utf8(key) });
       written.values.set(key, undefined);
       requireOutcome(stage, crashAll(stage), "exact");
       written.check();
@@ -275,16 +275,16 @@ const damaged: Directed = {
   script(stage) {
     const written = prepare(stage);
     const { journal } = stage.primary(0).disk;
-    new Written(stage).put("damaged");
+    new AckedWrites(stage).put("damaged");
     written.values.set("damaged", undefined);
     journal.flipBit(100);
     acceptDamage(stage.cluster);
     requireOutcome(stage, crashAll(stage), "lossy");
     written.check();
-    awaitWhole(stage);
+    awaitHealthy(stage);
     const [other] = stage.others(stage.primary(0));
     requireOutcome(stage, crashAll(stage, other && { survivor: other }), "lost");
-    new Written(stage).fill(1).check();
+    new AckedWrites(stage).fill(1).check();
   },
 };
 
@@ -316,7 +316,7 @@ const fullPrimary: Directed = {
     const isMember = stage.shard(0).recoverySet?.some(({ node }) => node === primary.id);
     stage.demand(isMember === false, "I44", `${primary.id} is still in the recovery set`);
     primary.disk.journal.fault = undefined;
-    awaitWhole(stage);
+    awaitHealthy(stage);
     requireOutcome(stage, crashAll(stage, { survivor: primary }), "exact");
     written.check();
   },

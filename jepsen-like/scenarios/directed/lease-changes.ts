@@ -5,7 +5,7 @@
 import { settingsForLease } from "../../../src/model/settings.js";
 import type { Directed } from "./directed.js";
 import { displace } from "./lease-steps.js";
-import { castOf, settle, successor } from "./parts.js";
+import { pickRoles, settle, successor } from "./parts.js";
 import type { Stage } from "./stage.js";
 
 function changeLease(stage: Stage, leaseMs: number): void {
@@ -16,14 +16,14 @@ function changeLease(stage: Stage, leaseMs: number): void {
   stage.demand(isChanged, "admin", "the lease can be changed");
 }
 
-const present = (stage: Stage) => stage.cluster.control.newest.settings;
+const current = (stage: Stage) => stage.cluster.control.newest.settings;
 
 /**
  * Another process takes the primary's node id on another machine, while the primary keeps running
  * with its lease. The successor must wait for the end of that lease, however short leases are now.
  */
 function replacePrimary(stage: Stage): void {
-  const { shard, primary } = castOf(stage);
+  const { shard, primary } = pickRoles(stage);
   const key = stage.keyIn(shard);
   stage.set(key);
   displace(stage, primary);
@@ -37,7 +37,7 @@ const raised: Directed = {
   script(stage) {
     settle(stage);
     changeLease(stage, 4000);
-    stage.eventually("leases of four seconds", () => present(stage).leaseMs === 4000);
+    stage.eventually("leases of four seconds", () => current(stage).leaseMs === 4000);
     stage.runFor(1000);
     replacePrimary(stage);
   },
@@ -51,7 +51,7 @@ const lowered: Directed = {
     settle(stage);
     changeLease(stage, 500);
     replacePrimary(stage);
-    const reached = () => present(stage).leaseWaitMs === 500;
+    const reached = () => current(stage).leaseWaitMs === 500;
     stage.eventually("the shorter takeover wait", reached);
   },
 };
@@ -71,7 +71,7 @@ const healthy: Directed = {
       changeLease(stage, 500);
       stage.runFor(1000);
       changeLease(stage, 10_000);
-      stage.eventually("long leases again", () => present(stage).leaseMs === 10_000);
+      stage.eventually("long leases again", () => current(stage).leaseMs === 10_000);
       stage.runFor(4000);
     }
     const rows = stage.cluster.control.newest.history.slice(history.length);

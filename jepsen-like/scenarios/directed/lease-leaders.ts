@@ -4,7 +4,7 @@
 import { settingsForLease } from "../../../src/model/settings.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";
-import { castShard, isHeartbeat, servedByOther, untilReplaced } from "./lease-steps.js";
+import { isHeartbeat, pickShard, servedByOther, untilReplaced } from "./lease-steps.js";
 import { isVote } from "./raft-steps.js";
 import type { Stage } from "./stage.js";
 
@@ -53,20 +53,20 @@ function deposedWithFollower(stage: Stage): void {
 /** A leader that was paused must not mistake its own pause for the failure of other nodes. */
 function lateTicks(stage: Stage): void {
   const leader = stage.leader();
-  const { primary } = castShard(stage);
-  const quiet = stage.drop({ raft: isVote });
-  const heard = stage.watch({ from: primary, to: leader, lease: isHeartbeat });
-  stage.until("a heartbeat", () => heard.seen > 0);
+  const { primary } = pickShard(stage);
+  const noVotes = stage.drop({ raft: isVote });
+  const beats = stage.watch({ from: primary, to: leader, lease: isHeartbeat });
+  stage.until("a heartbeat", () => beats.seen > 0);
   stage.runFor(10);
-  const silent = stage.drop({ from: primary, to: leader, lease: isHeartbeat });
+  const noBeats = stage.drop({ from: primary, to: leader, lease: isHeartbeat });
   const fencesBefore = fences(stage, primary);
   stage.pause(leader);
   stage.runFor(900);
   stage.resume(leader);
   stage.runFor(250);
-  silent.discard();
+  noBeats.discard();
   stage.runFor(300);
-  quiet.discard();
+  noVotes.discard();
   stage.demand(
     fences(stage, primary) === fencesBefore,
     "I22",
@@ -81,7 +81,7 @@ function fences(stage: Stage, node: SimNode): number {
 
 /** A node stops responding: its shards are failed over. */
 function silentPrimary(stage: Stage): void {
-  const { shard, primary } = castShard(stage);
+  const { shard, primary } = pickShard(stage);
   stage.drop({ from: primary, lease: isHeartbeat });
   untilReplaced(stage, shard, primary);
   stage.eventually("another serves", () => servedByOther(stage, shard, primary));
@@ -91,11 +91,11 @@ function silentPrimary(stage: Stage): void {
  * A node can send, but receives only the leader's identity. Its shards fail over, and it stays
  * fenced.
  */
-function deafPrimary(stage: Stage): void {
+function sendOnlyPrimary(stage: Stage): void {
   const primary = stage.node(4);
   const { id: shard } = stage.shardWhere((one) => one.primary?.node === primary.id);
   const fencesBefore = fences(stage, primary);
-  const mute = [
+  const drops = [
     stage.drop({ to: primary, lease: () => true }),
     stage.drop({ to: primary, raft: ({ kind }) => kind === "append" || kind === "snapshotChunk" }),
   ];
@@ -107,7 +107,7 @@ function deafPrimary(stage: Stage): void {
     "I22",
     `${primary.id} was not fenced exactly once while it received nothing`,
   );
-  for (const rule of mute) rule.discard();
+  for (const rule of drops) rule.discard();
 }
 
 /**
@@ -141,7 +141,7 @@ export const leaderScenarios: readonly Directed[] = [
     name: "lease-deaf-primary",
     rule: "§6.1 no heartbeat for a lease",
     knobs: { nodes: 4, shards: 8 },
-    script: deafPrimary,
+    script: sendOnlyPrimary,
   },
   { name: "raft-stable-leader", rule: "§3 R5", script: stableLeader },
 ];

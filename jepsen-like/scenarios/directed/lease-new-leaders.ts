@@ -7,7 +7,7 @@ import { settingsForLease } from "../../../src/model/settings.js";
 import type { RaftMessage } from "../../../src/raft/message.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";
-import { castLone, isHeartbeat, servedByOther } from "./lease-steps.js";
+import { isHeartbeat, pickTwoReplicas, servedByOther } from "./lease-steps.js";
 import { hasEntries, isVote, logEnd } from "./raft-steps.js";
 import { NotReached, type Stage } from "./stage.js";
 
@@ -29,7 +29,7 @@ type Cast = { readonly shard: ShardId; readonly primary: SimNode; readonly next:
  */
 function failoverUnknownToNext(stage: Stage): Cast {
   const leader = stage.leader();
-  const { shard, primary, backup } = castLone(stage);
+  const { shard, primary, backup } = pickTwoReplicas(stage);
   const [next] = stage.others(leader, primary, backup);
   if (next === undefined) throw new NotReached("there are too few nodes");
   let failover = Number.POSITIVE_INFINITY;

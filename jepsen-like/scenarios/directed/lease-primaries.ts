@@ -3,12 +3,12 @@
 import { settingsForLease } from "../../../src/model/settings.js";
 import type { Directed } from "./directed.js";
 import {
-  castLone,
-  castShard,
   isConfirmation,
   isHeartbeat,
   lagTwice,
   leadOnly,
+  pickShard,
+  pickTwoReplicas,
   servedByOther,
   stateOf,
   untilGranted,
@@ -19,7 +19,7 @@ import type { Stage } from "./stage.js";
 
 /** The split-brain probe: a primary is cut off from all nodes, but not from its clients. */
 function cutFromLeader(stage: Stage): void {
-  const { shard, primary } = castShard(stage);
+  const { shard, primary } = pickShard(stage);
   const key = stage.keyIn(shard);
   stage.set(key);
   stage.cut([primary], stage.others(primary));
@@ -36,7 +36,7 @@ function cutFromLeader(stage: Stage): void {
 
 /** The lease expires while a write waits for its replicas. */
 function heldReply(stage: Stage): void {
-  const { shard, primary } = castShard(stage);
+  const { shard, primary } = pickShard(stage);
   const key = stage.keyIn(shard);
   untilGranted(stage, primary);
   stage.drop({ to: primary, lease: isConfirmation });
@@ -54,7 +54,7 @@ function heldReply(stage: Stage): void {
 
 /** The machine sleeps: its monotonic clock stops, so by that clock the lease lasts. */
 function suspended(stage: Stage): void {
-  const { shard, primary } = castShard(stage);
+  const { shard, primary } = pickShard(stage);
   untilGranted(stage, primary);
   stage.assume(primary.sleep(), "the machine falls asleep");
   stage.eventually("another serves", () => servedByOther(stage, shard, primary));
@@ -65,7 +65,7 @@ function suspended(stage: Stage): void {
 
 /** A confirmation is late: the lease counts from when its heartbeat was sent. */
 function lateConfirmation(stage: Stage): void {
-  const { shard, primary } = castShard(stage);
+  const { shard, primary } = pickShard(stage);
   const late = stage.hold({ to: primary, lease: isConfirmation });
   stage.until("a grant", () => late.held.length > 0);
   stage.drop({ from: primary, lease: isHeartbeat });
@@ -84,7 +84,7 @@ function lateConfirmation(stage: Stage): void {
  */
 function oldMap(stage: Stage): void {
   const leader = stage.leader();
-  const { shard, primary } = castLone(stage);
+  const { shard, primary } = pickTwoReplicas(stage);
   stage.drop({ from: primary, raft: isVote });
   stage.drop({ to: primary, raft: ({ kind }) => kind === "append" || kind === "snapshotChunk" });
   const silent = stage.drop({ from: primary, lease: isHeartbeat });
@@ -96,11 +96,11 @@ function oldMap(stage: Stage): void {
   const grants = stage.watch({ to: primary, lease: isConfirmation });
   stage.until("a confirmation", () => grants.seen > 0);
   stage.runFor(1500);
-  stage.assume(!hasEntriesIn(stage, primary.id, shard), "its map is old");
+  stage.assume(!knowsEpoch(stage, primary.id, shard), "its map is old");
 }
 
 /** Whether a node knows the shard's new primary. */
-function hasEntriesIn(stage: Stage, node: string, shard: number): boolean {
+function knowsEpoch(stage: Stage, node: string, shard: number): boolean {
   const record = stage.cluster.nodes.get(node as never)?.running?.driver.state.shards[shard];
   return record?.epoch === stage.shard(shard).epoch;
 }
@@ -108,8 +108,8 @@ function hasEntriesIn(stage: Stage, node: string, shard: number): boolean {
 /**
  * The primary pauses twice for a long time and releases its lease; another node takes over at once.
  */
-function givesUp(stage: Stage): void {
-  const { shard, primary } = castShard(stage);
+function relinquishes(stage: Stage): void {
+  const { shard, primary } = pickShard(stage);
   untilGranted(stage, primary);
   stage.drop({ to: primary, lease: isConfirmation });
   // It does not learn of its successor.
@@ -123,8 +123,8 @@ function givesUp(stage: Stage): void {
  * A primary relinquishes its lease and regains it, because no replica could take over. Later one
  * can, while the primary's last message still reports the relinquished lease.
  */
-function gaveUpBefore(stage: Stage): void {
-  const { shard, primary, backup } = castLone(stage);
+function relinquishedBefore(stage: Stage): void {
+  const { shard, primary, backup } = pickTwoReplicas(stage);
   leadOnly(stage, primary, shard);
   stage.drop({ from: primary, kind: "call" });
   stage.pause(backup);
@@ -157,11 +157,11 @@ export const primaryScenarios: readonly Directed[] = [
     },
     script: oldMap,
   },
-  { name: "lease-gives-up", rule: "§4 giving up", script: givesUp },
+  { name: "lease-gives-up", rule: "§4 giving up", script: relinquishes },
   {
     name: "lease-gave-up-before",
     rule: "§4 giving up names the heartbeat",
     knobs: { settings: { ...settingsForLease(1000), copies: 2, restoreAfterMs: 60_000 } },
-    script: gaveUpBefore,
+    script: relinquishedBefore,
   },
 ];

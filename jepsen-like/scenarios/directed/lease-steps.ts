@@ -14,7 +14,7 @@ export function isHeartbeat({ kind }: LeaseMessage): boolean {
 }
 
 /** A shard whose primary is not the Raft leader, and that primary. */
-export function castShard(stage: Stage): {
+export function pickShard(stage: Stage): {
   readonly shard: Shard["id"];
   readonly primary: SimNode;
 } {
@@ -39,8 +39,8 @@ export function displace(stage: Stage, node: SimNode): void {
 }
 
 /** Whether another node serves the shard. */
-export function servedByOther(stage: Stage, shard: Shard["id"], but: SimNode): boolean {
-  return stage.others(but).some((node) => stage.serves(node, shard));
+export function servedByOther(stage: Stage, shard: Shard["id"], except: SimNode): boolean {
+  return stage.others(except).some((node) => stage.serves(node, shard));
 }
 
 /** Waits until the latest map has a different primary. */
@@ -61,7 +61,7 @@ export function moveTo(stage: Stage, shard: Shard["id"], to: SimNode): void {
 }
 
 /** A shard of two replicas, none of them on the leader. */
-export function castLone(stage: Stage): {
+export function pickTwoReplicas(stage: Stage): {
   readonly shard: Shard["id"];
   readonly primary: SimNode;
   readonly backup: SimNode;

@@ -3,10 +3,10 @@
 import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";
 import {
-  castShard,
   displace,
   isHeartbeat,
   moveTo,
+  pickShard,
   untilGranted,
   untilReplaced,
 } from "./lease-steps.js";
@@ -21,7 +21,7 @@ function unload(stage: Stage, node: SimNode): void {
 
 /** A primary keeps running, but another process with an empty disk registers under its node id. */
 function replaced(stage: Stage): void {
-  const { shard, primary } = castShard(stage);
+  const { shard, primary } = pickShard(stage);
   untilGranted(stage, primary);
   primary.replace();
   untilReplaced(stage, shard, primary);
@@ -33,7 +33,7 @@ function replaced(stage: Stage): void {
  * the original is partitioned only from the leader.
  */
 function copied(stage: Stage): void {
-  const { shard, primary } = castShard(stage);
+  const { shard, primary } = pickShard(stage);
   untilGranted(stage, primary);
   displace(stage, primary);
   untilReplaced(stage, shard, primary);
@@ -42,7 +42,7 @@ function copied(stage: Stage): void {
 
 /** The same, and the successor dies while it waits. */
 function successorDies(stage: Stage): void {
-  const { shard, primary } = castShard(stage);
+  const { shard, primary } = pickShard(stage);
   const [other] = stage.others(primary, stage.leader());
   stage.assume(other !== undefined, "a third node");
   if (other === undefined) return;
@@ -63,7 +63,7 @@ function successorDies(stage: Stage): void {
 
 /** The same, and the leader that knew of the lease dies. */
 function leaderDies(stage: Stage): void {
-  const { shard, primary } = castShard(stage);
+  const { shard, primary } = pickShard(stage);
   for (const { id, primary: at, inSync } of stage.cluster.control.newest.shards) {
     // The successor must outlive the leader.
     const isCopied = inSync.some(({ node }) => node === stage.leader().id);

@@ -11,7 +11,7 @@ import { checkHistory } from "../../invariants/history-checks.js";
 import { Violation } from "../../invariants/violation.js";
 import { workloadNamespaces } from "../workload.js";
 import type { Directed } from "./directed.js";
-import { castOf, castWithoutLeader, settle } from "./parts.js";
+import { pickRoles, rolesOffLeader, settle } from "./parts.js";
 import type { Stage } from "./stage.js";
 
 /** The interval between probes of the partitioned node, in virtual milliseconds. */
@@ -22,7 +22,7 @@ const probeEveryMs = 10;
  * serving its epoch when its lease expires.
  */
 function splitBrain(stage: Stage): void {
-  const { shard, primary, leader } = castOf(stage);
+  const { shard, primary, leader } = pickRoles(stage);
   const { leaseMs } = stage.settings;
   const key = stage.keyIn(shard);
   stage.set(key);
@@ -43,11 +43,11 @@ function splitBrain(stage: Stage): void {
   }
   stage.assume(written > 20, "the successor served long enough");
   const shards = new Map([[shard, epoch]]);
-  requireSilence(stage, { node: primary.id, shards, from, to: stage.now, leaseMs, probes });
-  stage.mend([primary], [leader]);
+  requireFenced(stage, { node: primary.id, shards, from, to: stage.now, leaseMs, probes });
+  stage.reconnect([primary], [leader]);
 }
 
-function requireSilence(stage: Stage, cutOff: CutOff): void {
+function requireFenced(stage: Stage, cutOff: CutOff): void {
   const { history } = stage.cluster;
   const { from, shards } = cutOff;
   const within = history.operations.filter(
@@ -60,9 +60,9 @@ function requireSilence(stage: Stage, cutOff: CutOff): void {
 
 /** A primary acknowledges an asynchronous write and dies before any replica has it. */
 function asyncLoss(stage: Stage): void {
-  const { shard, primary } = castOf(stage);
+  const { shard, primary } = pickRoles(stage);
   const key = stage.keyIn(shard);
-  const kept = stage.set(key, { namespace: "loose" });
+  const previous = stage.set(key, { namespace: "loose" });
   settle(stage);
   stage.cut([primary], stage.others(primary));
   const acked = stage.set(key, { namespace: "loose", at: [primary] });
@@ -71,9 +71,9 @@ function asyncLoss(stage: Stage): void {
     const next = stage.cluster.primaryOf(shard);
     return next !== undefined && next !== primary && stage.serves(next, shard);
   });
-  stage.mend([primary], stage.others(primary));
-  const shown = stage.get(key, { namespace: "loose", at: stage.others(primary) });
-  stage.assume(shown === kept, `the value before is shown, not ${acked}`);
+  stage.reconnect([primary], stage.others(primary));
+  const actual = stage.get(key, { namespace: "loose", at: stage.others(primary) });
+  stage.assume(actual === previous, `the value before is shown, not ${acked}`);
   const write = stage.cluster.history.operations.find(
     ({ action }) => action.f === "set" && action.value === acked,
   );
@@ -82,12 +82,12 @@ function asyncLoss(stage: Stage): void {
     of === shard && keptThrough < version;
   const isRecorded = stage.cluster.control.newest.losses.some(covers);
   stage.demand(isRecorded, "I20", "the loss is recorded");
-  requireFound(stage, "async", { losses: [] });
+  requireDetected(stage, "async", { losses: [] });
 }
 
 /** Every process dies at once: all replicas were in memory, so even in-sync writes are gone. */
 function allReplicasLost(stage: Stage): void {
-  const { shard } = castOf(stage);
+  const { shard } = pickRoles(stage);
   const key = stage.keyIn(shard);
   stage.set(key);
   const nodes = [...stage.cluster.nodes.values()];
@@ -101,7 +101,7 @@ function allReplicasLost(stage: Stage): void {
  * over.
  */
 function lastInSyncLost(stage: Stage): void {
-  const { shard, primary, backups } = castWithoutLeader(stage);
+  const { shard, primary, backups } = rolesOffLeader(stage);
   const key = stage.keyIn(shard);
   stage.set(key);
   settle(stage);
@@ -109,7 +109,7 @@ function lastInSyncLost(stage: Stage): void {
   stage.eventually("the primary is alone in sync", () => stage.shard(shard).inSync.length === 1);
   stage.set(key, { at: [primary] });
   stage.kill(primary);
-  stage.mend([primary], backups);
+  stage.reconnect([primary], backups);
   primary.boot();
   requireGone(stage, shard, key);
 }
@@ -119,25 +119,25 @@ function requireGone(stage: Stage, shard: number, key: string): void {
     const next = stage.cluster.primaryOf(shard);
     return next !== undefined && stage.serves(next, shard);
   });
-  const shown = stage.get(key);
-  stage.assume(shown === undefined, `nothing is left, not ${shown}`);
+  const actual = stage.get(key);
+  stage.assume(actual === undefined, `nothing is left, not ${actual}`);
   const colds = stage.cluster.coldStartsOf(slotOf(utf8(key)));
   stage.demand(colds.length > 0, "I20", "the cold start is in the history");
   const isRecorded = stage.cluster.control.newest.losses.some(
     (loss) => loss.shard === shard && !loss.clean && loss.keptThrough === 0,
   );
   stage.demand(isRecorded, "I20", "the loss is recorded as not clean");
-  requireFound(stage, "linearizability", { coldStarts: [] });
+  requireDetected(stage, "linearizability", { coldStarts: [] });
 }
 
 /** Without an explanation for the loss, the checkers must report it. */
-function requireFound(
+function requireDetected(
   stage: Stage,
   by: Violation["invariant"],
   without: { readonly losses?: readonly LossRecord[]; readonly coldStarts?: readonly number[] },
 ): void {
   const { cluster } = stage;
-  let answer: string | undefined;
+  let result: string | undefined;
   try {
     checkHistory(cluster.history, workloadNamespaces, {
       coldStarts: (_namespace, key) =>
@@ -147,9 +147,9 @@ function requireFound(
     });
   } catch (error) {
     if (!(error instanceof Violation)) throw error;
-    answer = error.invariant;
+    result = error.invariant;
   }
-  stage.demand(answer === by, by, `unexplained, it is found by ${by}, not by ${answer}`);
+  stage.demand(result === by, by, `unexplained, it is found by ${by}, not by ${result}`);
 }
 
 /** The split-brain test and the data loss scenarios. */

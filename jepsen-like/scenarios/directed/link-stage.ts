@@ -67,7 +67,7 @@ export class LinkStage {
     });
     this.world = new LinkedWorld([this.region(0), ...this.regions.slice(1)]);
     this.#eventually("version 5 everywhere", (one) => {
-      return one.stage.isWhole() && one.cluster.control.newest.clusterVersion >= 5;
+      return one.stage.isHealthy() && one.cluster.control.newest.clusterVersion >= 5;
     });
     for (const region of this.regions) {
       const worker = new SimLinkWorker(this.world, region, bytesMax);
@@ -200,7 +200,7 @@ export class LinkStage {
     }
     this.#eventually("whole clusters", (one) => {
       one.cluster.bootAll();
-      return one.stage.isWhole();
+      return one.stage.isHealthy();
     });
     this.settle();
     const before = this.#requests();
@@ -262,7 +262,7 @@ export class LinkStage {
   }
 
   #request(at: Region, request: DataRequest, done: (end: Attempt) => void): void {
-    this.world.ask(at, { kind: "data", request, epoch: 0 }, requestMs, done);
+    this.world.send(at, { kind: "data", request, epoch: 0 }, requestMs, done);
   }
 
   #load(at: Region, key: string, lease: GetReply["lease"], done: () => void): void {

@@ -24,7 +24,7 @@ function requireKept(links: LinkStage, at: Region, key: string): void {
 function loseAllData(stage: Stage): void {
   for (const node of stage.others()) stage.kill(node);
   stage.cluster.bootAll();
-  stage.eventually("a healthy cluster", () => stage.isWhole());
+  stage.eventually("a healthy cluster", () => stage.isHealthy());
 }
 
 /** Renews an item's TTL repeatedly. Returns whether it still exists afterwards. */
@@ -42,7 +42,7 @@ export const linkStateScenarios: readonly Directed[] = [
     rule: "§20 a new link delivers the log without a gap, despite a loss before it was linked",
     script(stage) {
       stage.cluster.bootAll();
-      stage.eventually("a healthy cluster", () => stage.isWhole());
+      stage.eventually("a healthy cluster", () => stage.isHealthy());
       loseAllData(stage);
       const prepare = (links: LinkStage): void => {
         for (const key of ["warm", "changed"]) links.cache(links.region(1), key);
@@ -68,9 +68,9 @@ export const linkStateScenarios: readonly Directed[] = [
       target.isPartitioned = false;
       stage.kill(stage.primary(0));
       stage.cluster.bootAll();
-      stage.eventually("a healthy cluster", () => stage.isWhole());
+      stage.eventually("a healthy cluster", () => stage.isHealthy());
       stage.split(0);
-      stage.eventually("a split", () => stage.cluster.shardCount > 2 && stage.isWhole());
+      stage.eventually("a split", () => stage.cluster.shardCount > 2 && stage.isHealthy());
       worker.start();
       links.settle();
       requireKept(links, target, "warm");
@@ -145,7 +145,7 @@ export const linkStateScenarios: readonly Directed[] = [
       stopAll(stage);
       stage.runFor(4000);
       stage.cluster.bootAll();
-      stage.eventually("a healthy cluster", () => stage.isWhole());
+      stage.eventually("a healthy cluster", () => stage.isHealthy());
       links.settle();
       requireKept(links, target, "cart");
       links.cache(target, key);

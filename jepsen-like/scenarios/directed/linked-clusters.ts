@@ -117,7 +117,7 @@ function run(stage: Stage): void {
   const busy = new Set<Region>();
   let open = 0;
   repeat(random.pick([250, 600]), (region) => {
-    const isFit = !busy.has(region) && region.stage.isWhole() && region.cluster.nodes.size > 1;
+    const isFit = !busy.has(region) && region.stage.isHealthy() && region.cluster.nodes.size > 1;
     const faults = { ...linkFaults, ...(isFit && clusterFaults), ...(isLossy && lossyFaults) };
     const [name, fault] = random.pick(Object.entries(faults));
     if (name === "kill-all" && busy.has(region)) return;

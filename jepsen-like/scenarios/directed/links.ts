@@ -156,14 +156,14 @@ const scripts: readonly Directed[] = [
       for (const one of keys) links.changed(source, one, { by: "delete" });
       stage.merge(0, 1);
       stage.runFor(1500);
-      stage.eventually("a healthy cluster", () => stage.isWhole());
+      stage.eventually("a healthy cluster", () => stage.isHealthy());
       const shards = stage.cluster.shardCount;
       stage.split(0);
-      stage.eventually("a split", () => stage.cluster.shardCount > shards && stage.isWhole());
+      stage.eventually("a split", () => stage.cluster.shardCount > shards && stage.isHealthy());
       for (const { id, inSync } of stage.cluster.control.newest.shards) {
         const to = stage.others().find((node) => !inSync.some((one) => one.node === node.id));
         if (to !== undefined) stage.move(id, to);
-        stage.eventually("a move", () => stage.cluster.primaryOf(id) === to && stage.isWhole());
+        stage.eventually("a move", () => stage.cluster.primaryOf(id) === to && stage.isHealthy());
       }
       links.cache(target, "absent");
       const isComplete = links.changed(source, "absent", everywhere);
@@ -176,7 +176,7 @@ const scripts: readonly Directed[] = [
     rule: "§20 a split causes no gap in a cluster that merged shards before it was linked",
     knobs: { ...knobs, shards: 3 },
     script(stage) {
-      const hasShards = (count: number) => stage.cluster.shardCount === count && stage.isWhole();
+      const hasShards = (count: number) => stage.cluster.shardCount === count && stage.isHealthy();
       stage.cluster.bootAll();
       stage.eventually("version 4", () => {
         return hasShards(3) && stage.cluster.control.newest.clusterVersion >= 4;
@@ -240,7 +240,7 @@ const scripts: readonly Directed[] = [
         stopAll(stage);
         stage.runFor(outageMs);
         stage.cluster.bootAll();
-        stage.eventually("a healthy cluster", () => stage.isWhole());
+        stage.eventually("a healthy cluster", () => stage.isHealthy());
         stage.runFor(1500);
         stage.eventually("an idle link", () => worker.isIdle);
         const status = links.statusOf(target, key);
@@ -263,7 +263,7 @@ const scripts: readonly Directed[] = [
       for (let tries = 0; tries < 6; tries++) links.change(source, key, { by: "delete" });
       stage.runFor(150);
       stage.kill(primary);
-      stage.mend([primary], backup);
+      stage.reconnect([primary], backup);
       links.finish({ allowsGaps: false });
     },
   },

@@ -6,14 +6,14 @@ import type { DataRequest, FillRequest, LoadRequest } from "../../../src/model/d
 import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";
 import {
-  answerText,
   call,
-  castOf,
   getRequest,
   isInSync,
+  pickRoles,
   recordsOf,
   send,
   setRequest,
+  statusText,
   successor,
 } from "./parts.js";
 import type { Stage } from "./stage.js";
@@ -59,44 +59,44 @@ export function fillRequest(
 
 /** Acquires a key's load lease through a node. */
 function lease(stage: Stage, at: SimNode, item: ItemName, leaseMs = 10_000): number {
-  const answer = call(stage, at, loadRequest(item, { leaseMs }));
-  const reply = answer.kind === "reply" && answer.reply.kind === "get" ? answer.reply : undefined;
-  stage.demand(reply?.lease !== undefined, "I22", `no lease but ${answerText(answer)}`);
+  const result = call(stage, at, loadRequest(item, { leaseMs }));
+  const reply = result.kind === "reply" && result.reply.kind === "get" ? result.reply : undefined;
+  stage.demand(reply?.lease !== undefined, "I22", `no lease but ${statusText(result)}`);
   return reply?.lease?.stamp ?? 0;
 }
 
 /** Completes a revoked load. The fill must be rejected, and its value must not be served. */
-function endTooLate(
+function requireLateFill(
   stage: Stage,
   at: SimNode,
   item: ItemName,
   stamp: number,
   tags: string[] = [],
 ): void {
-  const answer = answerText(call(stage, at, { ...fillRequest(item, stamp), tags }));
-  stage.demand(answer === "SUPERSEDED", "load", `a load that was overtaken: ${answer}`);
+  const result = statusText(call(stage, at, { ...fillRequest(item, stamp), tags }));
+  stage.demand(result === "SUPERSEDED", "load", `a load that was overtaken: ${result}`);
   const read = call(stage, at, getRequest(item.key, "linearizable", item.namespace));
   const reply = read.kind === "reply" && read.reply.kind === "get" ? read.reply : undefined;
   const isOld = reply?.status === "HIT" && new TextDecoder().decode(reply.value) === "old";
   stage.demand(!isOld, "I23", "the stale value is served");
 }
 
-/** A load that races with `kill`, without a change of primary. */
+/** A load that races with `conflict`, without a change of primary. */
 function overtakenBy(
   name: string,
   what: string,
-  kill: (item: ItemName, stage: Stage, shard: number) => DataRequest,
+  conflict: (item: ItemName, stage: Stage, shard: number) => DataRequest,
 ): Directed {
   return {
     name: `load-overtaken-by-${name}`,
     rule: `PROTOCOL §C4 a value loaded before ${what} is not stored after it`,
     script(stage) {
-      const { shard, primary } = castOf(stage);
+      const { shard, primary } = pickRoles(stage);
       const item = { namespace: "loose", key: stage.keyIn(shard) };
       const stamp = lease(stage, primary, item);
-      const done = answerText(call(stage, primary, kill(item, stage, shard)));
+      const done = statusText(call(stage, primary, conflict(item, stage, shard)));
       stage.assume(!/^[A-Z]+_/.test(done), `${what} succeeds, not ${done}`);
-      endTooLate(stage, primary, item, stamp, ["red"]);
+      requireLateFill(stage, primary, item, stamp, ["red"]);
     },
   };
 }
@@ -120,14 +120,14 @@ const nextLease: Directed = {
   name: "load-lease-ran-out",
   rule: "PROTOCOL §C4 an expired lease cannot fill once another caller holds the next one",
   script(stage) {
-    const { shard, primary } = castOf(stage);
+    const { shard, primary } = pickRoles(stage);
     const item = { namespace: "loose", key: stage.keyIn(shard) };
     const first = lease(stage, primary, item, 50);
     stage.runFor(100);
     const second = lease(stage, primary, item);
-    endTooLate(stage, primary, item, first);
-    const answer = answerText(call(stage, primary, fillRequest(item, second)));
-    stage.demand(answer === "STORED", "load", `the lease in force: ${answer}`);
+    requireLateFill(stage, primary, item, first);
+    const result = statusText(call(stage, primary, fillRequest(item, second)));
+    stage.demand(result === "STORED", "load", `the lease in force: ${result}`);
   },
 };
 
@@ -135,7 +135,7 @@ const namespaceFreed: Directed = {
   name: "load-lease-void-at-once",
   rule: "PROTOCOL §C4 after a flush of the namespace the next caller loads, and does not wait",
   script(stage) {
-    const { shard, primary } = castOf(stage);
+    const { shard, primary } = pickRoles(stage);
     const item = { namespace: "loose", key: stage.keyIn(shard) };
     lease(stage, primary, item);
     const waiting = send(stage, primary, {
@@ -150,9 +150,9 @@ const namespaceFreed: Directed = {
     call(stage, primary, { ...all, namespace: item.namespace });
     stage.runFor(100);
     stage.demand(
-      answerText(waiting.answer) === "MISS",
+      statusText(waiting.answer) === "MISS",
       "load",
-      `the caller got ${answerText(waiting.answer)}`,
+      `the caller got ${statusText(waiting.answer)}`,
     );
   },
 };
@@ -162,7 +162,7 @@ const handedOver: Directed = {
   name: "load-during-hand-over",
   rule: "PROTOCOL §C4 a clean handover carries the leases and their revocations",
   script(stage) {
-    const { shard, primary, backups } = castOf(stage);
+    const { shard, primary, backups } = pickRoles(stage);
     const [successor] = backups;
     const kept = { namespace: "loose", key: stage.keyIn(shard, "kept") };
     const changed = { namespace: "loose", key: stage.keyIn(shard, "changed") };
@@ -175,9 +175,9 @@ const handedOver: Directed = {
     call(stage, primary, setRequest(changed.key, "new", { namespace: changed.namespace }));
     stage.handOver(shard, successor);
     stage.eventually("a handover", () => stage.serves(successor, shard));
-    endTooLate(stage, successor, changed, late);
-    const answer = answerText(call(stage, successor, { ...fillRequest(kept, good), tags: [] }));
-    stage.demand(answer === "STORED", "load", `a lease from before the handover: ${answer}`);
+    requireLateFill(stage, successor, changed, late);
+    const result = statusText(call(stage, successor, { ...fillRequest(kept, good), tags: [] }));
+    stage.demand(result === "STORED", "load", `a lease from before the handover: ${result}`);
   },
 };
 
@@ -185,7 +185,7 @@ const failedOver: Directed = {
   name: "load-during-failover",
   rule: "PROTOCOL §C4 ⚑ a failover ends all leases: it may have lost the writes that ended some",
   script(stage) {
-    const { shard, primary } = castOf(stage);
+    const { shard, primary } = pickRoles(stage);
     const item = { namespace: "loose", key: stage.keyIn(shard) };
     const stamp = lease(stage, primary, item);
     stage.runFor(50);
@@ -193,9 +193,9 @@ const failedOver: Directed = {
     for (const to of others) stage.drop({ from: primary, to, replication: recordsOf(shard) });
     // Only the primary has acknowledged it, and it is lost with the primary.
     const set = call(stage, primary, setRequest(item.key, "new", { namespace: item.namespace }));
-    stage.assume(answerText(set) === "STORED", "an asynchronous set succeeds");
+    stage.assume(statusText(set) === "STORED", "an asynchronous set succeeds");
     stage.kill(primary);
-    endTooLate(stage, successor(stage, shard, primary), item, stamp);
+    requireLateFill(stage, successor(stage, shard, primary), item, stamp);
   },
 };
 
@@ -203,7 +203,7 @@ const unacked: Directed = {
   name: "load-answered-unacked",
   rule: "PROTOCOL §C4 waiters get a fill only once it meets the write concern",
   script(stage) {
-    const { shard, primary } = castOf(stage);
+    const { shard, primary } = pickRoles(stage);
     const item = { namespace: "strict", key: stage.keyIn(shard) };
     const stamp = lease(stage, primary, item);
     const request = loadRequest(item, { waitMs: 1500 });
@@ -216,14 +216,14 @@ const unacked: Directed = {
     stage.demand(
       waiting.answer === undefined,
       "I11",
-      `the caller got ${answerText(waiting.answer)}`,
+      `the caller got ${statusText(waiting.answer)}`,
     );
     acks.release();
     stage.runFor(100);
     stage.demand(
-      answerText(waiting.answer) === "HIT",
+      statusText(waiting.answer) === "HIT",
       "load",
-      `the caller got ${answerText(waiting.answer)}`,
+      `the caller got ${statusText(waiting.answer)}`,
     );
   },
 };
@@ -233,7 +233,7 @@ const softened: Directed = {
   name: "load-after-soft-invalidation",
   rule: "PROTOCOL §C3 a softly invalidated item is stale: a value for getOrLoad, a miss for others",
   script(stage) {
-    const { shard, primary } = castOf(stage);
+    const { shard, primary } = pickRoles(stage);
     const item = { namespace: "strict", key: stage.keyIn(shard) };
     call(stage, primary, setRequest(item.key, "old", { tags: ["red"], graceMs: 60_000 }));
     const { slots } = stage.shard(shard);
@@ -241,11 +241,11 @@ const softened: Directed = {
     const soft = { kind: "invalidate", namespace, slots, tags: ["red"], soft: true } as const;
     call(stage, primary, { ...soft, wait: "IN_SYNC" });
     stage.kill(primary);
-    const heir = successor(stage, shard, primary);
-    const read = answerText(call(stage, heir, getRequest(item.key, "linearizable", namespace)));
+    const next = successor(stage, shard, primary);
+    const read = statusText(call(stage, next, getRequest(item.key, "linearizable", namespace)));
     stage.demand(read === "MISS", "I23", `a plain reader got ${read}`);
     const more = { lease: "if-miss-or-stale", acceptStale: true } as const;
-    const load = answerText(call(stage, heir, loadRequest(item, more)));
+    const load = statusText(call(stage, next, loadRequest(item, more)));
     stage.demand(load === "STALE", "load", `getOrLoad got ${load}`);
   },
 };

@@ -13,7 +13,7 @@ import { repliesText } from "../../world/sim/redis-requests.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import { simSlice } from "../../world/sim/sim-step-runner.js";
 import type { Directed } from "./directed.js";
-import { call, castOf, recordsOf, settle, successor } from "./parts.js";
+import { call, pickRoles, recordsOf, settle, successor } from "./parts.js";
 import type { Stage } from "./stage.js";
 import { pairIn, run, step } from "./steps.js";
 
@@ -58,7 +58,7 @@ const validated: Directed = {
   name: "long-step-validated",
   rule: "§16 a long operation commits only if its read set is unchanged",
   script(stage) {
-    const { shard, primary } = castOf(stage);
+    const { shard, primary } = pickRoles(stage);
     const [key] = pairIn(stage, shard);
     primary.longStepMs = 300;
     run(stage, primary, `SET ${key} 41`);
@@ -74,7 +74,7 @@ const contended: Directed = {
   name: "long-step-contended",
   rule: "§16 writes to the keys of a long operation wait for it, and other keys are served",
   script(stage) {
-    const { shard, primary } = castOf(stage);
+    const { shard, primary } = pickRoles(stage);
     const [key, other] = pairIn(stage, shard);
     const [proxy = primary] = stage.others(primary);
     // Longer than the usual forwarding timeout.
@@ -102,7 +102,7 @@ const expiring: Directed = {
   name: "long-step-on-expiring-key",
   rule: "§16 a long operation keeps its locks when it restarts, so that it ends",
   script(stage) {
-    const { shard, primary } = castOf(stage);
+    const { shard, primary } = pickRoles(stage);
     const [key] = pairIn(stage, shard);
     const renewal = step(`SET ${key} 7 PX 100`);
     const padding = ` ${key}-absent`.repeat(2 * simSlice);
@@ -121,7 +121,7 @@ const beside: Directed = {
   name: "long-read-beside-long-write",
   rule: "§16 a long read does not wait for a long write, whose commit waits for the read",
   script(stage) {
-    const { shard, primary } = castOf(stage);
+    const { shard, primary } = pickRoles(stage);
     const [key] = pairIn(stage, shard);
     const padding = ` ${key}-absent`.repeat(2 * simSlice);
     const read = step(`GET ${key}; EXISTS${padding}`);
@@ -142,7 +142,7 @@ const split: Directed = {
   name: "long-step-through-split",
   rule: "§16 a long operation ends with its primary's epoch, and runs again at the new owner",
   script(stage) {
-    const { shard, primary } = castOf(stage);
+    const { shard, primary } = pickRoles(stage);
     const [key] = pairIn(stage, shard);
     settle(stage);
     primary.longStepMs = 4000;
@@ -161,7 +161,7 @@ const lateSplit: Directed = {
   name: "long-step-through-late-split",
   rule: "§16 a local long operation is retried after the deadline of an ordinary request",
   script(stage) {
-    const { shard, primary } = castOf(stage);
+    const { shard, primary } = pickRoles(stage);
     const [key] = pairIn(stage, shard);
     settle(stage);
     primary.longStepMs = 15_000;
@@ -177,7 +177,7 @@ const ordered: Directed = {
   name: "queued-steps-in-order",
   rule: "§16 queued steps take effect once and in order, also when a batch gets no response",
   script(stage) {
-    const { shard, primary } = castOf(stage);
+    const { shard, primary } = pickRoles(stage);
     const [key] = pairIn(stage, shard);
     const [proxy = primary] = stage.others(primary);
     settle(stage);
@@ -200,7 +200,7 @@ const large: Directed = {
   name: "large-step-is-whole",
   rule: "§16 a large record takes effect at once, although its items are stored in slices",
   script(stage) {
-    const { shard, primary } = castOf(stage);
+    const { shard, primary } = pickRoles(stage);
     const [key] = pairIn(stage, shard);
     const last = 3 * groupSlice.items;
     const pairs = Array.from({ length: last + 1 }, (_, at) => `${key}${at} 1`).join(" ");
@@ -223,7 +223,7 @@ const replyLost: Directed = {
   name: "large-reply-lost",
   rule: "§16 a retry whose reply is too large to replay fails at once",
   script(stage) {
-    const { shard, primary } = castOf(stage);
+    const { shard, primary } = pickRoles(stage);
     const [key, other] = pairIn(stage, shard);
     const [proxy = primary] = stage.others(primary);
     run(stage, primary, `SET ${other} ${"v".repeat(limits.stepResultBytesMax)}`);
@@ -248,7 +248,7 @@ const withoutEffect = (name: string, waitMs: number): Directed => ({
   name,
   rule: "§16 the recorded result of an `insync` step survives a failover, even without changes",
   script(stage) {
-    const { shard, primary, backups } = castOf(stage);
+    const { shard, primary, backups } = pickRoles(stage);
     const [key] = pairIn(stage, shard);
     settle(stage);
     const identity = { clientId: clientId("worker"), requestSeq: 1, ackedUpTo: 0 };

@@ -4,7 +4,7 @@
 import { firstRelease } from "../../world/sim/sim-network.js";
 import type { Directed } from "./directed.js";
 import { fullCacheScenarios } from "./full-caches.js";
-import { castOf, recordsOf } from "./parts.js";
+import { pickRoles, recordsOf } from "./parts.js";
 import type { Stage } from "./stage.js";
 
 const namespace = "bulk";
@@ -76,7 +76,7 @@ const evictionInHandOver: Directed = {
       admin.createNamespace({ name: namespace, config }, options, done);
     });
     stage.runFor(stage.settings.leaseMs);
-    const { shard, primary, backups } = castOf(stage);
+    const { shard, primary, backups } = pickRoles(stage);
     const other = stage.shardWhere((one) => one.id !== shard && one.primary?.node === primary.id);
     const write = (id: number, count: number): void => {
       for (let i = 0; i < count; i++) {

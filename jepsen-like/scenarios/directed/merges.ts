@@ -15,21 +15,21 @@ import { SimWatcher } from "../../world/sim/sim-watcher.js";
 import type { Directed } from "./directed.js";
 import {
   aboutShard,
-  answerText,
   call,
-  castOfShard,
   depose,
   getRequest,
   handTo,
   identityOf,
   restart,
+  rolesOfShard,
   send,
   setRequest,
   settle,
+  statusText,
 } from "./parts.js";
 import { threeRegions } from "./regions.js";
 import { stopAll } from "./restarts.js";
-import { workOf } from "./splits.js";
+import { fakeLoadReports } from "./splits.js";
 import type { Stage } from "./stage.js";
 
 const knobs = { nodes: 4, voters: 3, shards: 4 } as const;
@@ -45,8 +45,8 @@ function fill(stage: Stage): Values {
 
 function requireAll(stage: Stage, values: Values): void {
   for (const [key, value] of values) {
-    const answer = stage.get(key);
-    stage.demand(answer === value, "I10", `${key} is ${answer} after a merge, not ${value}`);
+    const actual = stage.get(key);
+    stage.demand(actual === value, "I10", `${key} is ${actual} after a merge, not ${value}`);
   }
 }
 
@@ -91,20 +91,20 @@ function justBeforeMerge(stage: Stage, act: () => void): void {
 function read(stage: Stage, request: DataRequest, at = stage.leader()): GetReply | string {
   const attempt = call(stage, at, request);
   const isRead = attempt.kind === "reply" && attempt.reply.kind === "get";
-  return isRead ? (attempt.reply as GetReply) : answerText(attempt);
+  return isRead ? (attempt.reply as GetReply) : statusText(attempt);
 }
 
 function versionOf(stage: Stage, request: DataRequest, at = stage.leader()): Sequence {
   const attempt = call(stage, at, request);
   const reply = attempt.kind === "reply" ? attempt.reply : undefined;
-  stage.demand(reply !== undefined, "I22", `a ${request.kind} ended ${answerText(attempt)}`);
+  stage.demand(reply !== undefined, "I22", `a ${request.kind} ended ${statusText(attempt)}`);
   return sequence(reply !== undefined && "version" in reply ? reply.version : 0);
 }
 
 /** Hands a shard over repeatedly, so that its epoch is ahead of the others. */
 function handOverRepeatedly(stage: Stage, shard: number, times: number): void {
   for (let turn = 0; turn < times; turn++) {
-    handTo(stage, shard, castOfShard(stage, shard).backups[0]);
+    handTo(stage, shard, rolesOfShard(stage, shard).backups[0]);
   }
 }
 
@@ -139,13 +139,13 @@ const singleReplicas: Directed = {
     const values = fill(stage);
     const apart = stage.others(stage.primary(0))[0] ?? stage.primary(1);
     if (stage.primary(1) === stage.primary(0)) stage.move(1, apart);
-    stage.eventually("two nodes", () => stage.primary(1) !== stage.primary(0) && stage.isWhole());
+    stage.eventually("two nodes", () => stage.primary(1) !== stage.primary(0) && stage.isHealthy());
     merge(stage);
     requireAll(stage, values);
   },
 };
 
-const staysDead: Directed = {
+const staysInvalid: Directed = {
   name: "merge-leaves-the-dead",
   rule: "§7 invalidated items stay invalid after a merge, and earlier loads are rejected",
   knobs,
@@ -157,19 +157,19 @@ const staysDead: Directed = {
     for (const key of blue) stage.set(key, { namespace: "tagged", tags: ["blue"] });
     justBeforeMerge(stage, () => {
       const action = { f: "invalidate", tag: "red" } as const;
-      const { ending } = stage.ask({ key: "", namespace: "tagged", action });
+      const { ending } = stage.perform({ key: "", namespace: "tagged", action });
       stage.assume(ending === "ok", "the tag is invalidated before the pause");
     });
     keys.forEach((key, at) => {
-      const answer = stage.get(key, { namespace: "tagged" });
-      stage.demand(answer === undefined, "I23", `${key} is back after a merge: ${answer}`);
+      const actual = stage.get(key, { namespace: "tagged" });
+      stage.demand(actual === undefined, "I23", `${key} is back after a merge: ${actual}`);
       const late = setRequest(key, "late", { namespace: "tagged", loadStamp: stamps[at] });
-      const output = answerText(call(stage, stage.leader(), late));
+      const output = statusText(call(stage, stage.leader(), late));
       stage.demand(output === "CONDITION_NOT_MET", "I23", `a late fill of ${key} was ${output}`);
     });
     for (const key of blue) {
-      const answer = stage.get(key, { namespace: "tagged" });
-      stage.demand(answer !== undefined, "I10", `${key} was lost in a merge`);
+      const actual = stage.get(key, { namespace: "tagged" });
+      stage.demand(actual !== undefined, "I10", `${key} was lost in a merge`);
     }
   },
 };
@@ -188,15 +188,15 @@ const clocks: Directed = {
     stage.kill(node);
     stage.eventually("a cold start", () => stage.others(node).some((one) => stage.serves(one, 1)));
     node.boot();
-    stage.eventually("a healthy cluster", () => stage.isWhole());
+    stage.eventually("a healthy cluster", () => stage.isHealthy());
     const key = stage.keyIn(1);
     const limit = { kind: "limit", max: 1, periodMs, cost: 1 } as const;
     const step = coordinationStep({ namespace: "strict", key: utf8(`{${key}}`) }, limit);
     const passes = (): boolean => {
       const attempt = call(stage, at, step);
       const reply = attempt.kind === "reply" ? attempt.reply : undefined;
-      const answer = reply?.kind === "step" ? decodeResponse(reply.result) : undefined;
-      return answer?.kind === "limit" && answer.allowed;
+      const actual = reply?.kind === "step" ? decodeResponse(reply.result) : undefined;
+      return actual?.kind === "limit" && actual.allowed;
     };
     const writtenAt = stage.now;
     versionOf(stage, setRequest(key, "mortal", { ttl: periodMs }), at);
@@ -218,7 +218,7 @@ const sessions: Directed = {
   script(stage) {
     const [key, other] = [stage.keyIn(1), stage.keyIn(0)];
     const loose = { namespace: "loose" };
-    const cast = castOfShard(stage, 1);
+    const cast = rolesOfShard(stage, 1);
     if (stage.primary(0) === cast.primary) handTo(stage, 0, cast.backups[0]);
     settle(stage);
     let lost = sequence(0);
@@ -228,9 +228,9 @@ const sessions: Directed = {
     for (let turn = 0; turn < 9; turn++) stage.set(other, { ...loose, at: [next] });
     const kept = versionOf(stage, setRequest(other, "kept", loose), next);
     stage.kill(cast.primary);
-    stage.mend([cast.primary], stage.others(cast.primary));
+    stage.reconnect([cast.primary], stage.others(cast.primary));
     cast.primary.boot();
-    stage.eventually("a healthy cluster", () => stage.isWhole());
+    stage.eventually("a healthy cluster", () => stage.isHealthy());
     const demandBoth = (when: string): void => {
       for (const at of stage.others()) {
         const [own, others] = [
@@ -243,9 +243,9 @@ const sessions: Directed = {
     };
     merge(stage);
     demandBoth("after a merge");
-    restart(stage, 0, castOfShard(stage, 0).backups[0]);
+    restart(stage, 0, rolesOfShard(stage, 0).backups[0]);
     demandBoth("after a catch-up");
-    stage.eventually("a healthy cluster", () => stage.isWhole());
+    stage.eventually("a healthy cluster", () => stage.isHealthy());
     stage.split(0);
     stage.eventually("a split", () => stage.cluster.shardCount === 3);
     demandBoth("after a split");
@@ -254,7 +254,7 @@ const sessions: Directed = {
 
 function sessionRead(stage: Stage, key: string, seen: Sequence, at: SimNode): string {
   const request = { kind: "get", namespace: "loose", key: utf8(key), seen: [seen] } as const;
-  return answerText(call(stage, at, { ...request, readMode: "session" }));
+  return statusText(call(stage, at, { ...request, readMode: "session" }));
 }
 
 const waiting: Directed = {
@@ -267,13 +267,13 @@ const waiting: Directed = {
     beginMerge(stage);
     stage.until("a pause", () => last.shard(shardId(3))?.replica.releasing() === true);
     const late = stage.hold({ from: stage.primary(3), lease: ({ kind }) => kind === "heartbeat" });
-    const asked = keys.map(([key, at]) => {
+    const pending = keys.map(([key, at]) => {
       return send(stage, at, { kind: "data", request: setRequest(key, "waits"), epoch: 0 });
     });
     stage.runFor(20);
     late.release();
-    stage.eventually("all responses", () => asked.every(({ answer }) => answer !== undefined));
-    const output = asked.map(({ answer }) => answerText(answer));
+    stage.eventually("all responses", () => pending.every(({ answer }) => answer !== undefined));
+    const output = pending.map(({ answer }) => statusText(answer));
     const isStored = output.every((one) => one === "STORED");
     stage.demand(isStored, "I22", `sets during a merge ended ${output}`);
   },
@@ -295,24 +295,24 @@ const lagging: Directed = {
     stage.set(key);
     merge(stage);
     lag.discard();
-    stage.eventually("a healthy cluster", () => stage.isWhole());
+    stage.eventually("a healthy cluster", () => stage.isHealthy());
     const reply = read(stage, getRequest(key, "any"), follower);
     const value = typeof reply === "string" ? reply : new TextDecoder().decode(reply.value);
     stage.demand(value !== old, "I21", `a follower has kept ${old} in a merge`);
   },
 };
 
-const idReturns: Directed = {
+const idReused: Directed = {
   name: "merge-frees-an-id",
   rule: "§7 clients learn that an id was freed, and do not confuse its next shard with the old one",
   knobs,
   script(stage) {
-    const { scheduler, door, nodes, random, mapStreams: streams, control } = stage.cluster;
+    const { scheduler, listener, nodes, random, mapStreams: streams, control } = stage.cluster;
     const watcher = new SimWatcher({
       id: 1,
       scheduler,
       random: random.fork(),
-      door,
+      listener,
       nodes,
       streams,
     });
@@ -341,16 +341,16 @@ const restarted: Directed = {
   script(stage) {
     const values = fill(stage);
     merge(stage);
-    stage.eventually("a healthy cluster", () => stage.isWhole());
+    stage.eventually("a healthy cluster", () => stage.isHealthy());
     stopAll(stage);
     stage.runFor(500);
     stage.cluster.bootAll();
-    stage.eventually("a healthy cluster", () => stage.isWhole());
+    stage.eventually("a healthy cluster", () => stage.isHealthy());
     requireAll(stage, values);
   },
 };
 
-const byItself: Directed = {
+const automatic: Directed = {
   name: "merge-by-itself",
   rule: "§7 small halves of an automatic split merge again; manual splits stay",
   script(stage) {
@@ -373,7 +373,7 @@ const byItself: Directed = {
       node,
       admin,
       resharding,
-      hotKeys: workOf(new Map()),
+      hotKeys: fakeLoadReports(new Map()),
       above: undefined,
       ...pace,
     });
@@ -395,24 +395,24 @@ const phases: Readonly<Record<string, (stage: Stage) => boolean>> = {
   committed: (stage) => operationOf(stage) === undefined,
 };
 
-const strikes: Readonly<Record<string, (stage: Stage) => void>> = {
+const faults: Readonly<Record<string, (stage: Stage) => void>> = {
   "leader-dies": (stage) => stage.kill(stage.leader()),
   "primary-dies": (stage) => stage.kill(stage.primary(0)),
-  "backup-dies": (stage) => stage.kill(castOfShard(stage, 0).backups[0]),
+  "backup-dies": (stage) => stage.kill(rolesOfShard(stage, 0).backups[0]),
   cancelled: (stage) => stage.cancel(operationOf(stage)?.id ?? 0),
 };
 
-function struck(phase: string, strike: string): Directed {
+function withFault(phase: string, fault: string): Directed {
   return {
-    name: `merge-${phase}-${strike}`,
-    rule: `§7 a merge that is ${phase} ends, and nothing is lost: ${strike}`,
+    name: `merge-${phase}-${fault}`,
+    rule: `§7 a merge that is ${phase} ends, and nothing is lost: ${fault}`,
     knobs,
     script(stage) {
       if (stage.primary(1) === stage.primary(0)) handOverRepeatedly(stage, 1, 1);
       const values = fill(stage);
       beginMerge(stage);
       stage.until(`a merge that is ${phase}`, () => phases[phase]?.(stage) === true);
-      strikes[strike]?.(stage);
+      faults[fault]?.(stage);
       stage.eventually("an end of the merge", () => operationOf(stage) === undefined, 30_000);
       requireAll(stage, values);
     },
@@ -422,13 +422,15 @@ function struck(phase: string, strike: string): Directed {
 export const mergeScenarios: readonly Directed[] = [
   carriesAll,
   singleReplicas,
-  staysDead,
+  staysInvalid,
   clocks,
   sessions,
   waiting,
   lagging,
-  idReturns,
+  idReused,
   restarted,
-  byItself,
-  ...Object.keys(phases).flatMap((phase) => Object.keys(strikes).map((one) => struck(phase, one))),
+  automatic,
+  ...Object.keys(phases).flatMap((phase) =>
+    Object.keys(faults).map((one) => withFault(phase, one)),
+  ),
 ];

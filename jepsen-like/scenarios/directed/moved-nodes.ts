@@ -17,7 +17,7 @@ function isRegistered(stage: Stage, node: SimNode): boolean {
 }
 
 /** Moves the nodes one by one, until none is at its configured address. */
-const one: Directed = {
+const oneByOne: Directed = {
   name: "moved-voters",
   rule: "§2 registry: a node is registered at the address that it advertises",
   script(stage) {
@@ -25,7 +25,7 @@ const one: Directed = {
       const node = stage.node(number);
       move(stage, node);
       stage.eventually(`${node.id} at its new address`, () => {
-        return isRegistered(stage, node) && stage.isWhole();
+        return isRegistered(stage, node) && stage.isHealthy();
       });
     }
   },
@@ -49,4 +49,4 @@ const needed: Directed = {
   },
 };
 
-export const movedNodeScenarios: readonly Directed[] = [one, needed];
+export const movedNodeScenarios: readonly Directed[] = [oneByOne, needed];

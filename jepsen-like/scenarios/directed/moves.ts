@@ -10,18 +10,22 @@ import { replicasOf, type Shard } from "../../../src/model/shard-map.js";
 import type { ReplicationMessage } from "../../../src/replication/message.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";
-import { aboutShard, type Cast, castOf, isInSync } from "./parts.js";
+import { aboutShard, isInSync, pickRoles, type ShardRoles } from "./parts.js";
 import type { Stage } from "./stage.js";
 import type { Rule } from "./wire.js";
 
 /** The nodes in a move of the primary's replica. */
-type MoveCast = Cast & { readonly target: SimNode; readonly key: string; readonly value: string };
+type MoveCast = ShardRoles & {
+  readonly target: SimNode;
+  readonly key: string;
+  readonly value: string;
+};
 
 const knobs = { nodes: 5, voters: 3, shards: 4 } as const;
 
 /** Writes a value, and picks a target node that has no replica of the shard. */
-function begin(stage: Stage): MoveCast {
-  const cast = castOf(stage);
+function setUp(stage: Stage): MoveCast {
+  const cast = pickRoles(stage);
   const { shard, leader } = cast;
   const holders = replicasOf(stage.shard(shard)).map(({ node }) => node);
   const target = stage.others(leader).find(({ id }) => !holders.includes(id));
@@ -72,16 +76,16 @@ function moveOf(stage: Stage, { shard }: MoveCast): MoveRecord | undefined {
 }
 
 /** Asserts that the move completes and that earlier acknowledged values are still there. */
-function settled(stage: Stage, cast: MoveCast): void {
+function requireSettled(stage: Stage, cast: MoveCast): void {
   const { key, value } = cast;
   stage.eventually("an end of the move", () => moveOf(stage, cast) === undefined);
-  const answer = stage.get(key);
-  stage.demand(answer === value, "I10", `${key} is ${answer} after a move, not ${value}`);
+  const actual = stage.get(key);
+  stage.demand(actual === value, "I10", `${key} is ${actual} after a move, not ${value}`);
 }
 
-type Strike = { readonly name: string; readonly on: (stage: Stage, cast: MoveCast) => void };
+type Fault = { readonly name: string; readonly on: (stage: Stage, cast: MoveCast) => void };
 
-const strikes: readonly Strike[] = [
+const faults: readonly Fault[] = [
   { name: "leader-dies", on: (stage) => stage.kill(stage.leader()) },
   { name: "source-dies", on: (stage, { primary }) => stage.kill(primary) },
   { name: "target-dies", on: (stage, { target }) => stage.kill(target) },
@@ -96,20 +100,20 @@ const strikes: readonly Strike[] = [
   { name: "cancelled", on: (stage, { shard }) => stage.cancelMove(shard) },
 ];
 
-function struck({ name: phase, hold, isReached }: Phase, { name, on }: Strike): Directed {
+function withFault({ name: phase, hold, isReached }: Phase, { name, on }: Fault): Directed {
   return {
     name: `move-${phase}-${name}`,
     rule: `§7 a move that is ${phase} completes or rolls back by itself: ${name}`,
     knobs,
     script(stage) {
-      const cast = begin(stage);
+      const cast = setUp(stage);
       const held = hold?.(stage, cast);
       stage.move(cast.shard, cast.target);
       stage.until(`a move that is ${phase}`, () => isReached(stage, cast));
       on(stage, cast);
       stage.runFor(20);
       held?.release();
-      settled(stage, cast);
+      requireSettled(stage, cast);
     },
   };
 }
@@ -122,8 +126,8 @@ function writeItems(stage: Stage, { shard }: MoveCast): () => void {
   });
   return () => {
     for (const { key, value } of values) {
-      const answer = stage.get(key, { namespace: "loose" });
-      stage.demand(answer === value, "I20", `${key} is ${answer} after a move, not ${value}`);
+      const actual = stage.get(key, { namespace: "loose" });
+      stage.demand(actual === value, "I20", `${key} is ${actual} after a move, not ${value}`);
     }
   };
 }
@@ -133,12 +137,12 @@ const carriesAll: Directed = {
   rule: "§7 a moved shard has every item, and the old replica is removed",
   knobs,
   script(stage) {
-    const cast = begin(stage);
+    const cast = setUp(stage);
     const { shard, primary, target } = cast;
     const demandItems = writeItems(stage, cast);
     stage.move(shard, target);
     stage.until("a move", () => moveOf(stage, cast) !== undefined);
-    settled(stage, cast);
+    requireSettled(stage, cast);
     stage.demand(stage.serves(target, shard), "I22", "the target of a move does not serve");
     const isGone = !replicasOf(stage.shard(shard)).some(({ node }) => node === primary.id);
     stage.demand(isGone, "I22", "the source of a move still has its replica");
@@ -152,7 +156,7 @@ const chunkIsLost: Directed = {
   rule: "§7 items that were sent ahead of the walk are sent again when they are lost",
   knobs,
   script(stage) {
-    const cast = begin(stage);
+    const cast = setUp(stage);
     const { shard, primary: from, target: to } = cast;
     const demandItems = writeItems(stage, cast);
     // The rest of the scan arrives.
@@ -162,7 +166,7 @@ const chunkIsLost: Directed = {
     stage.move(shard, to);
     stage.until("a lost chunk", () => lost.seen > 0);
     lost.stop();
-    settled(stage, cast);
+    requireSettled(stage, cast);
     stage.demand(stage.serves(to, shard), "I22", "the target of a move does not serve");
     demandItems();
   },
@@ -174,7 +178,7 @@ const replicaIsEarly: Directed = {
   rule: "§7 a replica that reports before its primary knows it need not report again",
   knobs,
   script(stage) {
-    const cast = begin(stage);
+    const cast = setUp(stage);
     const { shard, primary, target } = cast;
     const report = { from: target, to: primary, replication: aboutShard(shard, "resume") };
     const update = stage.hold({ to: primary, kind: "raft" });
@@ -187,7 +191,7 @@ const replicaIsEarly: Directed = {
     update.release();
     stage.eventually("the replica in sync", () => isInSync(stage, shard, target));
     repeated.stop();
-    settled(stage, cast);
+    requireSettled(stage, cast);
   },
 };
 
@@ -197,13 +201,13 @@ const handsOverAtOnce: Directed = {
   knobs,
   script(stage) {
     stage.until("version 2", () => stage.cluster.control.newest.clusterVersion >= 2);
-    const cast = begin(stage);
+    const cast = setUp(stage);
     const { shard, target } = cast;
     stage.move(shard, target);
     stage.until("the replica in sync", () => isInSync(stage, shard, target));
     const isBegun = stage.shard(shard).pendingOp !== undefined;
     stage.demand(isBegun, "I22", "the handover of a move takes an entry of its own");
-    settled(stage, cast);
+    requireSettled(stage, cast);
     stage.demand(stage.serves(target, shard), "I22", "the target of a move does not serve");
   },
 };
@@ -212,18 +216,18 @@ const handsOverAtOnce: Directed = {
  * Moves the primary's replica while the shard has no other: the target serves, the source stays.
  */
 function moveTheOnlyReplica(stage: Stage): MoveCast {
-  const cast = begin(stage);
+  const cast = setUp(stage);
   const { shard, primary: from, target: to, backups } = cast;
   const held = stage.hold({ from, to, replication: aboutShard(shard, "chunk") });
   stage.move(shard, to);
   stage.until("a replica on its way", () => moveOf(stage, cast)?.phase === "moving");
-  const deaf = backups.map((backup) =>
+  const appends = backups.map((backup) =>
     stage.hold({ from, to: backup, replication: aboutShard(shard, "append") }),
   );
   stage.until("a lone replica", () => stage.shard(shard).inSync.length === 1);
   held.release();
   stage.until("a new primary", () => stage.cluster.primaryOf(shard) === to);
-  for (const rule of deaf) rule.release();
+  for (const rule of appends) rule.release();
   return cast;
 }
 
@@ -234,7 +238,7 @@ const targetDiesAlone: Directed = {
   script(stage) {
     const cast = moveTheOnlyReplica(stage);
     stage.kill(cast.target);
-    settled(stage, cast);
+    requireSettled(stage, cast);
   },
 };
 
@@ -244,7 +248,7 @@ const sourceGoesLater: Directed = {
   knobs,
   script(stage) {
     const cast = moveTheOnlyReplica(stage);
-    settled(stage, cast);
+    requireSettled(stage, cast);
     const isGone = !replicasOf(stage.shard(cast.shard)).some(
       ({ node }) => node === cast.primary.id,
     );
@@ -257,7 +261,7 @@ const joinsAgain: Directed = {
   rule: "§7 late reports of a dropped replica do not silence the next replica in the same process",
   knobs,
   script(stage) {
-    const cast = begin(stage);
+    const cast = setUp(stage);
     const { shard, primary, target } = cast;
     const reports = stage.hold({ from: target, replication: aboutShard(shard, "resume") });
     const hasReplica = () => stage.running(target).driver.shard(shard as never) !== undefined;
@@ -277,7 +281,7 @@ const joinsAgain: Directed = {
     stage.assume(stage.serves(successor, shard), "the epoch is still the same");
     reports.release();
     stage.eventually("a replica in sync", () => isInSync(stage, shard, target));
-    settled(stage, cast);
+    requireSettled(stage, cast);
   },
 };
 
@@ -286,23 +290,23 @@ const afterCancelled: Directed = {
   rule: "§7 a joining replica of a move stays although there are enough replicas",
   knobs,
   script(stage) {
-    const cast = begin(stage);
+    const cast = setUp(stage);
     const { shard, leader, primary, target } = cast;
-    const asking = stage.hold({
+    const releases = stage.hold({
       from: leader,
       to: primary,
       lease: ({ kind }) => kind === "release-request",
     });
     stage.move(shard, target);
     stage.until("a replica that is there", () => stage.shard(shard).pendingOp !== undefined);
-    const dropping = stage.hold({
+    const drops = stage.hold({
       from: leader,
       to: primary,
       lease: ({ kind }) => kind === "drop-request",
     });
     stage.cancelMove(shard);
     stage.until("an end of the move", () => moveOf(stage, cast) === undefined);
-    asking.release();
+    releases.release();
     // For a while one replica too many is in sync. That must not affect the next move.
     const holders = replicasOf(stage.shard(shard)).map(({ node }) => node);
     const next = stage.others().find(({ id }) => !holders.includes(id));
@@ -315,8 +319,8 @@ const afterCancelled: Directed = {
       return replicasOf(stage.shard(shard)).some(({ node }) => node === next.id);
     });
     stage.runFor(100);
-    dropping.release();
-    settled(stage, cast);
+    drops.release();
+    requireSettled(stage, cast);
     const phase = stage.cluster.control.newest.operations.get(id)?.phase;
     stage.demand(phase === "done", "I22", `the next move was ${phase}`);
   },
@@ -328,7 +332,7 @@ const targetDrained: Directed = {
   rule: "§7 nothing is moved to a draining node",
   knobs,
   script(stage) {
-    const cast = begin(stage);
+    const cast = setUp(stage);
     const { shard, primary: from, target: to } = cast;
     const held = stage.hold({ from, to, replication: aboutShard(shard, "chunk") });
     stage.move(shard, to);
@@ -337,7 +341,7 @@ const targetDrained: Directed = {
     const record = () => stage.cluster.control.newest.nodes.get(to.id);
     stage.until("a drain", () => record()?.drained === true);
     held.release();
-    settled(stage, cast);
+    requireSettled(stage, cast);
     const operations = () => [...stage.cluster.control.newest.operations.values()];
     stage.eventually("an end of the drain", () => !operations().some(isInProgress));
     stage.setNodeState(to, "ACTIVE");
@@ -351,7 +355,7 @@ const returnedEmpty: Directed = {
   rule: "§7 a node that comes back empty gets its share again",
   knobs,
   script(stage) {
-    const { key, value, primary } = begin(stage);
+    const { key, value, primary } = setUp(stage);
     const inSyncHere = ({ inSync }: Shard): boolean =>
       inSync.some(({ node }) => node === primary.id);
     const shards = (): readonly Shard[] => stage.cluster.control.newest.shards;
@@ -362,8 +366,8 @@ const returnedEmpty: Directed = {
     );
     primary.boot();
     stage.eventually("shards on the node that came back", () => shards().some(inSyncHere));
-    const answer = stage.get(key);
-    stage.demand(answer === value, "I10", `${key} is ${answer} after its node came back`);
+    const actual = stage.get(key);
+    stage.demand(actual === value, "I10", `${key} is ${actual} after its node came back`);
   },
 };
 
@@ -379,8 +383,8 @@ export const moveScenarios: readonly Directed[] = [
   returnedEmpty,
   targetDrained,
   ...phases.flatMap((phase) =>
-    strikes
+    faults
       .filter(({ name }) => phase.name !== "transferred" || name !== "cancelled")
-      .map((strike) => struck(phase, strike)),
+      .map((fault) => withFault(phase, fault)),
   ),
 ];

@@ -8,7 +8,7 @@ import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";
 import { beginInvalidation } from "./fan-outs.js";
 import { merge } from "./merges.js";
-import { aboutShard, call, castOf, setRequest, settle, successor } from "./parts.js";
+import { aboutShard, call, pickRoles, setRequest, settle, successor } from "./parts.js";
 import { keyOf } from "./splits.js";
 import type { Stage } from "./stage.js";
 
@@ -23,12 +23,12 @@ export function nearClient(
   asked: readonly SimNode[] = stage.others(),
   more: Pick<SimNearOptions, "readMode"> = {},
 ): SimNear {
-  const { scheduler, random, door, nodes, facts, nearAnswers: answers } = stage.cluster;
+  const { scheduler, random, listener, nodes, facts, nearHits: answers } = stage.cluster;
   const near = new SimNear({
     id: 1,
     scheduler,
     random: random.fork(),
-    door,
+    listener,
     nodes,
     facts,
     answers,
@@ -42,7 +42,7 @@ export function nearClient(
 }
 
 /** Reads a key until this value of it is in the near cache. */
-export function keep(stage: Stage, near: SimNear, item: readonly [string, string, string]): void {
+export function warm(stage: Stage, near: SimNear, item: readonly [string, string, string]): void {
   const [namespace, key, value] = item;
   for (let tries = 0; tries < 100; tries++) {
     if (near.near(namespace, key) === value) return;
@@ -53,13 +53,13 @@ export function keep(stage: Stage, near: SimNear, item: readonly [string, string
 }
 
 /** Checks repeatedly for a while that the value is never in the near cache. */
-export function neverNear(
+export function neverCached(
   stage: Stage,
   near: SimNear,
   item: readonly [string, string, string],
 ): void {
   const [namespace, key, old] = item;
-  for (let looks = 0; looks < 200; looks++) {
+  for (let checks = 0; checks < 200; checks++) {
     const value = near.near(namespace, key);
     stage.demand(value !== old, "I23", `${old} of ${key} is stale but still near-cached`);
     stage.runFor(0.1);
@@ -70,18 +70,18 @@ const deposed: Directed = {
   name: "near-deposed-primary",
   rule: "ADR 14 only a primary with a lease proves that nothing was missed",
   script(stage) {
-    const { shard, primary } = castOf(stage);
+    const { shard, primary } = pickRoles(stage);
     const key = stage.keyIn(shard);
     const old = stage.set(key, { at: [primary] });
     settle(stage);
     // The client knows only the map of the deposed primary.
     const near = nearClient(stage, [primary]);
-    keep(stage, near, ["strict", key, old]);
+    warm(stage, near, ["strict", key, old]);
     stage.cut([primary], stage.others(primary));
     successor(stage, shard, primary);
     stage.set(key, { at: stage.others(primary) });
     stage.runFor(stalenessMs);
-    neverNear(stage, near, ["strict", key, old]);
+    neverCached(stage, near, ["strict", key, old]);
     near.stop();
   },
 };
@@ -90,19 +90,19 @@ const late: Directed = {
   name: "near-late-proof",
   rule: "ADR 14 a freshness proof is dated from its request",
   script(stage) {
-    const { shard } = castOf(stage);
+    const { shard } = pickRoles(stage);
     const key = stage.keyIn(shard);
     const old = stage.set(key);
     const near = nearClient(stage);
-    keep(stage, near, ["strict", key, old]);
+    warm(stage, near, ["strict", key, old]);
     // The proof is in flight when the client is paused, and the change follows it.
     near.probe();
-    near.setStill(true);
+    near.setPaused(true);
     stage.runFor(5);
     stage.set(key);
     stage.runFor(stalenessMs);
-    near.setStill(false);
-    neverNear(stage, near, ["strict", key, old]);
+    near.setPaused(false);
+    neverCached(stage, near, ["strict", key, old]);
     near.stop();
   },
 };
@@ -111,16 +111,16 @@ const overtaken: Directed = {
   name: "near-overtaken-reply",
   rule: "ADR 14 a change that overtakes a reply wins",
   script(stage) {
-    const { shard } = castOf(stage);
+    const { shard } = pickRoles(stage);
     const [key, other] = [stage.keyIn(shard), stage.keyIn(shard, "other")];
     const old = stage.set(key);
     const near = nearClient(stage);
-    keep(stage, near, ["strict", other, stage.set(other)]);
+    warm(stage, near, ["strict", other, stage.set(other)]);
     near.read("strict", key, undefined, 300);
     stage.runFor(5);
     stage.set(key);
     stage.runFor(400);
-    neverNear(stage, near, ["strict", key, old]);
+    neverCached(stage, near, ["strict", key, old]);
     near.stop();
   },
 };
@@ -129,17 +129,17 @@ const fromReplica: Directed = {
   name: "near-from-a-copy-behind",
   rule: "§13 a replica's value is near-cached only if the replica is not behind the cache",
   script(stage) {
-    const { shard, primary, backups } = castOf(stage);
+    const { shard, primary, backups } = pickRoles(stage);
     const [replica] = backups;
     const key = stage.keyIn(shard);
     const old = stage.set(key);
     const near = nearClient(stage, [replica], { readMode: "any" });
-    keep(stage, near, ["strict", key, old]);
+    warm(stage, near, ["strict", key, old]);
     stage.drop({ from: primary, to: replica, replication: aboutShard(shard) });
     stage.set(key, { at: [primary] });
     stage.until("the invalidation", () => near.near("strict", key) === undefined);
     near.read("strict", key);
-    neverNear(stage, near, ["strict", key, old]);
+    neverCached(stage, near, ["strict", key, old]);
     near.stop();
   },
 };
@@ -148,19 +148,19 @@ const tagged: Directed = {
   name: "near-overtaken-by-tag",
   rule: "ADR 14 an invalidation that overtakes a reply wins, also by tag",
   script(stage) {
-    const { shard } = castOf(stage);
+    const { shard } = pickRoles(stage);
     const [key, other] = [stage.keyIn(shard), stage.keyIn(shard, "other")];
     const item = { namespace: "tagged", tags: ["red"] };
     const old = stage.set(key, item);
-    const present = stage.set(other, item);
+    const current = stage.set(other, item);
     const near = nearClient(stage);
-    keep(stage, near, ["tagged", other, present]);
+    warm(stage, near, ["tagged", other, current]);
     near.read("tagged", key, undefined, 300);
     stage.runFor(5);
-    stage.ask({ ...item, key: "", action: { f: "invalidate", tag: "red" } });
+    stage.perform({ ...item, key: "", action: { f: "invalidate", tag: "red" } });
     stage.runFor(400);
-    neverNear(stage, near, ["tagged", key, old]);
-    neverNear(stage, near, ["tagged", other, present]);
+    neverCached(stage, near, ["tagged", key, old]);
+    neverCached(stage, near, ["tagged", other, current]);
     near.stop();
   },
 };
@@ -168,7 +168,7 @@ const tagged: Directed = {
 /** Invalidates by tag and waits for all near caches; the response has arrived when this returns. */
 function invalidateEverywhere(stage: Stage, at: readonly SimNode[] = stage.others()): void {
   const action = { f: "invalidate", tag: "red", everywhere: true } as const;
-  const { ending, error } = stage.ask({ namespace: "tagged", key: "", action, at });
+  const { ending, error } = stage.perform({ namespace: "tagged", key: "", action, at });
   stage.demand(ending === "ok", "I22", `the invalidation ended ${ending} ${error}`);
 }
 
@@ -176,15 +176,15 @@ const silent: Directed = {
   name: "near-wait-for-silent",
   rule: "I23 an invalidation with wait=all also waits for unresponsive near caches",
   script(stage) {
-    const { shard } = castOf(stage);
+    const { shard } = pickRoles(stage);
     const key = stage.keyIn(shard);
     const old = stage.set(key, { namespace: "tagged", tags: ["red"] });
     const near = nearClient(stage);
-    keep(stage, near, ["tagged", key, old]);
-    near.setStill(true);
+    warm(stage, near, ["tagged", key, old]);
+    near.setPaused(true);
     invalidateEverywhere(stage);
-    near.setStill(false);
-    neverNear(stage, near, ["tagged", key, old]);
+    near.setPaused(false);
+    neverCached(stage, near, ["tagged", key, old]);
     near.stop();
   },
 };
@@ -200,14 +200,14 @@ const updateBeforeRequest: Directed = {
     // Two messages are rarely so far apart that another client can read in between.
     for (let round = 0; round < 12; round++) {
       const old = stage.set(key, { namespace: "tagged", tags: ["red"] });
-      keep(stage, near, ["tagged", key, old]);
-      near.setStill(true);
+      warm(stage, near, ["tagged", key, old]);
+      near.setPaused(true);
       const action = { f: "invalidate", tag: "red", everywhere: true } as const;
       const asked = stage.begin({ namespace: "tagged", key: "", action });
       stage.runFor(10);
-      near.setStill(false);
+      near.setPaused(false);
       stage.eventually("the invalidation has ended", () => asked.done);
-      neverNear(stage, near, ["tagged", key, old]);
+      neverCached(stage, near, ["tagged", key, old]);
     }
     near.stop();
   },
@@ -225,18 +225,18 @@ const handedOver: Directed = {
     const key = stage.keyIn(shard);
     const old = stage.set(key, { namespace: "tagged", tags: ["red"] });
     const near = nearClient(stage);
-    keep(stage, near, ["tagged", key, old]);
-    near.setStill(true);
+    warm(stage, near, ["tagged", key, old]);
+    near.setPaused(true);
     stage.handOver(shard, next);
     successor(stage, shard, primary);
     invalidateEverywhere(stage);
-    near.setStill(false);
-    neverNear(stage, near, ["tagged", key, old]);
+    near.setPaused(false);
+    neverCached(stage, near, ["tagged", key, old]);
     near.stop();
   },
 };
 
-const confirmedUnheard: Directed = {
+const confirmsSkipped: Directed = {
   name: "near-confirms-after-leaving",
   rule: "I23 after confirming, a near cache serves no shard whose events it skipped",
   knobs: { shards: 1 },
@@ -246,8 +246,8 @@ const confirmedUnheard: Directed = {
     const key = stage.keyIn(0);
     const old = stage.set(key, { namespace: "tagged", tags: ["red"] });
     const near = nearClient(stage);
-    keep(stage, near, ["tagged", key, old]);
-    near.deafTo.add(primary.id).add(next.id);
+    warm(stage, near, ["tagged", key, old]);
+    near.blocked.add(primary.id).add(next.id);
     const action = { f: "invalidate", tag: "red", everywhere: true } as const;
     const asked = stage.begin({ namespace: "tagged", key: "", action });
     stage.runFor(20);
@@ -255,12 +255,12 @@ const confirmedUnheard: Directed = {
     stage.handOver(0, next);
     successor(stage, 0, primary);
     stage.runFor(mapMs);
-    near.hearsMaps = false;
+    near.receivesMaps = false;
     stage.handOver(0, primary);
     successor(stage, 0, next);
-    near.deafTo.delete(primary.id);
+    near.blocked.delete(primary.id);
     stage.eventually("the invalidation has ended", () => asked.done);
-    neverNear(stage, near, ["tagged", key, old]);
+    neverCached(stage, near, ["tagged", key, old]);
     near.stop();
   },
 };
@@ -269,7 +269,7 @@ const lost: Directed = {
   name: "near-lost-write",
   rule: "ADR 14 near caches drop writes that a failover lost",
   script(stage) {
-    const { shard, primary } = castOf(stage);
+    const { shard, primary } = pickRoles(stage);
     const key = stage.keyIn(shard, "bare");
     const namespace = "loose";
     const write = (value: string): unknown =>
@@ -277,14 +277,14 @@ const lost: Directed = {
     write("first");
     settle(stage);
     const near = nearClient(stage);
-    keep(stage, near, [namespace, key, "first"]);
+    warm(stage, near, [namespace, key, "first"]);
     stage.drop({ from: primary, replication: aboutShard(shard) });
     write("second");
-    keep(stage, near, [namespace, key, "second"]);
+    warm(stage, near, [namespace, key, "second"]);
     stage.kill(primary);
     successor(stage, shard, primary);
     stage.runFor(stalenessMs);
-    neverNear(stage, near, [namespace, key, "second"]);
+    neverCached(stage, near, [namespace, key, "second"]);
     near.stop();
   },
 };
@@ -293,12 +293,12 @@ const gap: Directed = {
   name: "near-gap",
   rule: "ADR 14 a gap in the events invalidates all values of the shard",
   script(stage) {
-    const { shard, primary } = castOf(stage);
+    const { shard, primary } = pickRoles(stage);
     const key = stage.keyIn(shard);
     const old = stage.set(key);
     const near = nearClient(stage);
-    keep(stage, near, ["strict", key, old]);
-    near.setStill(true);
+    warm(stage, near, ["strict", key, old]);
+    near.setPaused(true);
     // Fill the connection first, so that the key's own event is not sent.
     for (let i = 0; i < 12; i++) stage.set(stage.keyIn(shard, `more${i}`));
     stage.set(key);
@@ -307,9 +307,9 @@ const gap: Directed = {
     const { records } = stage.running(primary).driver.shard(shard as never)?.replica ?? {};
     if (records instanceof ReplicationLog) records.reset(records.last);
     stage.runFor(stalenessMs);
-    near.setStill(false);
+    near.setPaused(false);
     stage.runFor(500);
-    neverNear(stage, near, ["strict", key, old]);
+    neverCached(stage, near, ["strict", key, old]);
     stage.assume(stage.cluster.facts.nearGaps > 0, "the stream has a gap");
     near.stop();
   },
@@ -320,12 +320,12 @@ const split: Directed = {
   rule: "ADR 14 after a split, near-cached values are tracked by their new shard",
   knobs: { nodes: 4, voters: 3, shards: 4 },
   script(stage) {
-    const { shard } = castOf(stage);
+    const { shard } = pickRoles(stage);
     const [upper, lower] = [keyOf(stage.shard(shard), "upper"), keyOf(stage.shard(shard), "lower")];
     const values = [stage.set(upper), stage.set(lower)] as const;
     const near = nearClient(stage);
-    keep(stage, near, ["strict", upper, values[0]]);
-    keep(stage, near, ["strict", lower, values[1]]);
+    warm(stage, near, ["strict", upper, values[0]]);
+    warm(stage, near, ["strict", lower, values[1]]);
     stage.split(shard);
     stage.eventually("two shards", () => stage.cluster.shardCount > 4);
     // Both streams continue where the old one was: nothing is read again.
@@ -335,28 +335,28 @@ const split: Directed = {
     stage.set(upper);
     stage.set(lower);
     stage.runFor(stalenessMs);
-    neverNear(stage, near, ["strict", upper, values[0]]);
-    neverNear(stage, near, ["strict", lower, values[1]]);
+    neverCached(stage, near, ["strict", upper, values[0]]);
+    neverCached(stage, near, ["strict", lower, values[1]]);
     near.stop();
   },
 };
 
-const unheard: Directed = {
+const missedSplit: Directed = {
   name: "near-split-unheard",
   rule: "ADR 14 a shard's freshness proof excludes slots that it no longer owns",
   knobs: { nodes: 4, voters: 3, shards: 4 },
   script(stage) {
-    const { shard } = castOf(stage);
+    const { shard } = pickRoles(stage);
     const upper = keyOf(stage.shard(shard), "upper");
     const old = stage.set(upper);
     const near = nearClient(stage);
-    keep(stage, near, ["strict", upper, old]);
-    near.hearsMaps = false;
+    warm(stage, near, ["strict", upper, old]);
+    near.receivesMaps = false;
     stage.split(shard);
     stage.eventually("two shards", () => stage.cluster.shardCount > 4);
     stage.set(upper);
     stage.runFor(stalenessMs);
-    neverNear(stage, near, ["strict", upper, old]);
+    neverCached(stage, near, ["strict", upper, old]);
     near.stop();
   },
 };
@@ -366,7 +366,7 @@ function handOver(stage: Stage, shard: number, to: SimNode): void {
   stage.eventually("it is handed over", () => stage.serves(to, shard));
 }
 
-const again: Directed = {
+const resubscribed: Directed = {
   name: "near-followed-again",
   rule: "ADR 14 events of an earlier subscription prove nothing about the current one",
   knobs: { shards: 1 },
@@ -374,48 +374,48 @@ const again: Directed = {
     const { id: shard } = stage.shard(0);
     const primary = stage.primary(shard);
     const [next = primary] = stage.others(primary);
-    const { door } = stage.cluster;
+    const { listener } = stage.cluster;
     const near = nearClient(stage, [next]);
     const key = stage.keyIn(shard);
     const old = stage.set(key, { namespace: "tagged", tags: ["red"] });
-    keep(stage, near, ["tagged", key, old]);
+    warm(stage, near, ["tagged", key, old]);
     // Messages fill the connection and wait, while the shard leaves, comes back, and leaves again.
-    door.setCut(primary.id, true);
+    listener.setCut(primary.id, true);
     for (let update = 0; update < 6; update++)
       stage.set(stage.keyIn(shard, "other"), { at: [next] });
     for (const to of [next, primary]) {
       handOver(stage, shard, to);
       stage.runFor(mapMs);
     }
-    near.hearsMaps = false;
+    near.receivesMaps = false;
     handOver(stage, shard, next);
     invalidateEverywhere(stage, [next]);
-    door.setCut(primary.id, false);
-    for (let looks = 0; looks < 5; looks++) neverNear(stage, near, ["tagged", key, old]);
+    listener.setCut(primary.id, false);
+    for (let checks = 0; checks < 5; checks++) neverCached(stage, near, ["tagged", key, old]);
     near.stop();
   },
 };
 
-const demanding: Directed = {
+const stricterBound: Directed = {
   name: "near-read-own-bound",
   rule: "ADR 14 a read's staleness bound applies if it is stricter than the near cache's",
   script(stage) {
-    const key = stage.keyIn(castOf(stage).shard);
+    const key = stage.keyIn(pickRoles(stage).shard);
     const old = stage.set(key);
     const near = nearClient(stage);
-    keep(stage, near, ["strict", key, old]);
-    near.setStill(true);
+    warm(stage, near, ["strict", key, old]);
+    near.setPaused(true);
     stage.runFor(50);
     stage.set(key);
-    const [sharp, changedAt] = [{ maxStalenessMs: 300 }, stage.now];
+    const [strict, changedAt] = [{ maxStalenessMs: 300 }, stage.now];
     while (stage.now < changedAt + stalenessMs) {
       stage.runFor(10);
-      const isTooOld = stage.now > changedAt + sharp.maxStalenessMs;
-      const value = isTooOld ? near.near("strict", key, sharp) : undefined;
+      const isTooOld = stage.now > changedAt + strict.maxStalenessMs;
+      const value = isTooOld ? near.near("strict", key, strict) : undefined;
       const age = Math.round(stage.now - changedAt);
       stage.demand(value !== old, "I19", `${old} was read ${age} ms after it was replaced`);
     }
-    near.setStill(false);
+    near.setPaused(false);
     near.stop();
   },
 };
@@ -428,29 +428,29 @@ const merged: Directed = {
       .map((id) => stage.keyIn(id))
       .map((key) => [key, stage.set(key)] as const);
     const near = nearClient(stage);
-    for (const [key, old] of items) keep(stage, near, ["strict", key, old]);
-    near.setStill(true);
+    for (const [key, old] of items) warm(stage, near, ["strict", key, old]);
+    near.setPaused(true);
     const values = items.map(([key]) => stage.set(key));
     merge(stage);
     stage.runFor(stalenessMs);
-    near.setStill(false);
+    near.setPaused(false);
     stage.runFor(mapMs);
     items.forEach(([key, old], at) => {
-      neverNear(stage, near, ["strict", key, old]);
-      keep(stage, near, ["strict", key, values[at] ?? ""]);
+      neverCached(stage, near, ["strict", key, old]);
+      warm(stage, near, ["strict", key, values[at] ?? ""]);
     });
     near.stop();
   },
 };
 
-const mergedUnheard: Directed = {
+const mergedWhileAwaited: Directed = {
   name: "near-merge-while-awaited",
   rule: "§9 an invalidation that waits for a near cache is completed by its shard's new id",
   script(stage) {
     const key = stage.keyIn(2);
     const near = nearClient(stage);
-    keep(stage, near, ["strict", key, stage.set(key)]);
-    near.setStill(true);
+    warm(stage, near, ["strict", key, stage.set(key)]);
+    near.setPaused(true);
     const results = beginInvalidation(stage, stage.leader(), 5000, { wait: "ALL" });
     stage.runFor(50);
     merge(stage);
@@ -472,13 +472,13 @@ export const nearScenarios: readonly Directed[] = [
   silent,
   updateBeforeRequest,
   handedOver,
-  confirmedUnheard,
+  confirmsSkipped,
   lost,
   gap,
-  again,
+  resubscribed,
   split,
   merged,
-  mergedUnheard,
-  unheard,
-  demanding,
+  mergedWhileAwaited,
+  missedSplit,
+  stricterBound,
 ];

@@ -5,7 +5,7 @@ import type { SimNode } from "../../world/sim/sim-node.js";
 import { Load } from "../load.js";
 import { linearizableNamespaces, MixedWorkload, workloadNamespaces } from "../workload.js";
 import type { Directed } from "./directed.js";
-import { comeBack, remove } from "./removals.js";
+import { rejoinEmpty, remove } from "./removals.js";
 import type { Stage } from "./stage.js";
 
 /** Three replicas of eight shards on four nodes. */
@@ -25,7 +25,7 @@ function join(stage: Stage, meanwhile: (node: SimNode) => void): void {
   remove(stage, node);
   const keys = Array.from({ length: knobs.shards }, (_, shard) => stage.keyIn(shard));
   const values = keys.map((key) => stage.set(key, { at: stage.others(node) }));
-  comeBack(stage, node);
+  rejoinEmpty(stage, node);
   meanwhile(node);
   const isSettled = (): boolean => {
     const { nodes, inProgress } = stage.cluster.control.newest;

@@ -20,7 +20,7 @@ function open(stage: Stage, config: Readonly<Record<string, string>>): void {
   stage.admin(stage.leader(), "the namespace", (admin, options, done) => {
     admin.createNamespace(request, options, done);
   });
-  stage.eventually("permits", () => borrowed(stage) === budgetOf(stage));
+  stage.eventually("permits", () => totalPermits(stage) === budgetOf(stage));
   cluster.origin.budget = budgetOf(stage);
 }
 
@@ -30,7 +30,7 @@ function budgetOf({ cluster }: Stage): number {
 }
 
 /** The permits that the nodes have. */
-function borrowed(stage: Stage): number {
+function totalPermits(stage: Stage): number {
   return stage.others().reduce((permits, node) => permits + heldBy(node), 0);
 }
 
@@ -51,14 +51,21 @@ class Callers {
 
   constructor(stage: Stage, count: number) {
     this.#stage = stage;
-    const { scheduler, random, door, nodes, origin } = stage.cluster;
+    const { scheduler, random, listener, nodes, origin } = stage.cluster;
     this.callers = Array.from({ length: count }, () => {
-      return new SimCaller({ scheduler, random: random.fork(), door, nodes, origin, namespace });
+      return new SimCaller({
+        scheduler,
+        random: random.fork(),
+        listener,
+        nodes,
+        origin,
+        namespace,
+      });
     });
   }
 
   /** Starts one call per caller, spread over `keys` distinct keys. */
-  ask(keys: number, prefix: string, timeoutMs = 5000): void {
+  start(keys: number, prefix: string, timeoutMs = 5000): void {
     for (const [at, caller] of this.callers.entries()) {
       this.open++;
       caller.getOrLoad(`${prefix}-${at % keys}`, timeoutMs, (end) => {
@@ -77,9 +84,9 @@ class Callers {
   }
 }
 
-function requireWithin(stage: Stage, most: number): void {
+function requireWithin(stage: Stage, max: number): void {
   const { origin } = stage.cluster;
-  stage.demand(origin.most <= most, "I27", `${origin.most} loads at once, not ${most} at most`);
+  stage.demand(origin.peak <= max, "I27", `${origin.peak} loads at once, not ${max} at most`);
 }
 
 const coldStart: Directed = {
@@ -89,9 +96,9 @@ const coldStart: Directed = {
     open(stage, { origin_concurrency: "6" });
     const { origin } = stage.cluster;
     origin.loadMs = 20;
-    const crowd = new Callers(stage, 400);
-    crowd.ask(200, "cold");
-    const { busy, failed } = crowd.finish();
+    const callers = new Callers(stage, 400);
+    callers.start(200, "cold");
+    const { busy, failed } = callers.finish();
     stage.demand(busy + failed === 0, "load", `${busy} callers got no slot, and ${failed} failed`);
     stage.demand(origin.loads === 200, "load", `${origin.loads} loads of 200 keys`);
     requireWithin(stage, budgetOf(stage));
@@ -104,10 +111,10 @@ const fewerThanNodes: Directed = {
   script(stage) {
     open(stage, { origin_concurrency: "1" });
     stage.cluster.origin.loadMs = 10;
-    const crowd = new Callers(stage, 60);
+    const callers = new Callers(stage, 60);
     // More than one turn's work at each node.
-    for (const round of [1, 2, 3, 4, 5]) crowd.ask(60, `turns-${round}`, 9000);
-    const { busy, failed } = crowd.finish();
+    for (const round of [1, 2, 3, 4, 5]) callers.start(60, `turns-${round}`, 9000);
+    const { busy, failed } = callers.finish();
     stage.demand(busy + failed === 0, "load", `${busy} callers got no slot, and ${failed} failed`);
     requireWithin(stage, 1);
   },
@@ -134,15 +141,15 @@ function loadsDuring(name: string, ...changes: readonly Change[]): Directed {
       if (other !== undefined && stage.primary(1) !== other) handTo(stage, 1, other);
       const { origin } = stage.cluster;
       origin.loadMs = 4000;
-      const crowd = new Callers(stage, 12);
-      crowd.ask(12, "slow", 20_000);
+      const callers = new Callers(stage, 12);
+      callers.start(12, "slow", 20_000);
       stage.eventually("all loads", () => origin.running === 12);
       for (const change of changes) {
         change(stage);
         stage.runFor(200);
       }
       stage.assume(origin.running === 12, "the loads outlast the changes");
-      crowd.finish();
+      callers.finish();
       stage.runFor(500);
       const taken = stage.others().reduce((loads, node) => loads + runningAt(node), 0);
       stage.demand(taken === 0, "load", `${taken} permits are still taken`);
@@ -168,10 +175,10 @@ const killed: Directed = {
     open(stage, { origin_concurrency: "4", origin_timeout: "12s" });
     const { origin } = stage.cluster;
     origin.loadMs = 10_000;
-    const crowd = new Callers(stage, 60);
-    crowd.ask(60, "slow", 30_000);
+    const callers = new Callers(stage, 60);
+    callers.start(60, "slow", 30_000);
     stage.runFor(500);
-    for (let death = 0; death < 3; death++) {
+    for (let kills = 0; kills < 3; kills++) {
       // Repeatedly lose the node with the most loads, faster than those loads finish.
       const [node] = stage.others().toSorted((a, b) => heldBy(b) - heldBy(a));
       if (node === undefined) throw new Error("unreachable: there are nodes");
@@ -184,9 +191,9 @@ const killed: Directed = {
       });
     }
     stage.runFor(2000);
-    stage.demand(origin.most > 4, "load", "lost permits were not replaced at once");
+    stage.demand(origin.peak > 4, "load", "lost permits were not replaced at once");
     origin.loadMs = 20;
-    crowd.finish();
+    callers.finish();
   },
 };
 
@@ -196,17 +203,17 @@ const slow: Directed = {
   script(stage) {
     open(stage, { origin_concurrency: "6", origin_adaptive: "true" });
     const { origin } = stage.cluster;
-    const crowd = new Callers(stage, 100);
+    const callers = new Callers(stage, 100);
     origin.loadMs = 20;
-    crowd.ask(100, "usual");
-    crowd.finish();
+    callers.start(100, "usual");
+    callers.finish();
     origin.loadMs = 200;
-    crowd.ask(100, "slow");
-    const { failed } = crowd.finish();
+    callers.start(100, "slow");
+    const { failed } = callers.finish();
     stage.demand(failed === 0, "load", `${failed} loads failed`);
     requireWithin(stage, budgetOf(stage));
     origin.loadMs = 20;
-    backToNormal(stage, crowd);
+    backToNormal(stage, callers);
   },
 };
 
@@ -217,31 +224,31 @@ const silent: Directed = {
     open(stage, { origin_concurrency: "6", origin_timeout: "500ms", ttl_grace: "1m" });
     const { origin } = stage.cluster;
     origin.loadMs = Number.POSITIVE_INFINITY;
-    const crowd = new Callers(stage, 100);
-    crowd.ask(100, "silent", 4000);
-    const { absent, cached, loaded } = crowd.finish();
+    const callers = new Callers(stage, 100);
+    callers.start(100, "silent", 4000);
+    const { absent, cached, loaded } = callers.finish();
     stage.demand(absent + cached + loaded === 0, "load", "a failed load returned a result");
     requireWithin(stage, budgetOf(stage));
     // Without backoff there would be six loads every half second.
-    stage.demand(
-      origin.loads < 40,
-      "load",
-      `an unresponsive origin got ${origin.loads} loads`,
-    );
+    stage.demand(origin.loads < 40, "load", `an unresponsive origin got ${origin.loads} loads`);
     origin.loadMs = 20;
-    backToNormal(stage, crowd);
+    backToNormal(stage, callers);
   },
 };
 
 /** Within ten seconds every caller is served in a second. */
-function backToNormal(stage: Stage, crowd: Callers): void {
+function backToNormal(stage: Stage, callers: Callers): void {
   const since = stage.now;
   for (let round = 0; ; round++) {
-    crowd.ask(20, `after-${round}`, 1000);
-    const { busy, failed } = crowd.finish();
+    callers.start(20, `after-${round}`, 1000);
+    const { busy, failed } = callers.finish();
     if (busy + failed === 0) return;
-    const lastsMs = stage.now - since;
-    stage.demand(lastsMs < 10_000, "I22", `${busy + failed} calls fail ${lastsMs} ms afterwards`);
+    const elapsedMs = stage.now - since;
+    stage.demand(
+      elapsedMs < 10_000,
+      "I22",
+      `${busy + failed} calls fail ${elapsedMs} ms afterwards`,
+    );
   }
 }
 
@@ -251,20 +258,20 @@ const cacheLost: Directed = {
   script(stage) {
     open(stage, { origin_rate: "300" });
     const { origin } = stage.cluster;
-    const crowd = new Callers(stage, 1000);
-    crowd.ask(1000, "warm", 15_000);
-    crowd.finish();
+    const callers = new Callers(stage, 1000);
+    callers.start(1000, "warm", 15_000);
+    callers.finish();
     // Now each of them has loaded, and knows its share of the budget.
-    crowd.ask(1000, "warmer", 15_000);
-    crowd.finish();
+    callers.start(1000, "warmer", 15_000);
+    callers.finish();
     for (const node of stage.others()) stage.kill(node);
-    origin.forget();
-    crowd.ask(1000, "lost", 10_000);
+    origin.reset();
+    callers.start(1000, "lost", 10_000);
     stage.runFor(5000);
     const perSecond = origin.loads / 5;
     stage.demand(perSecond < 400, "load", `${perSecond} loads a second instead of 300`);
     stage.demand(perSecond > 100, "load", `only ${perSecond} loads a second of 300`);
-    crowd.finish();
+    callers.finish();
   },
 };
 

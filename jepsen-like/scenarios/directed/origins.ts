@@ -10,7 +10,7 @@ import type { RunningNode, SimNode } from "../../world/sim/sim-node.js";
 import { SimOrigin, type SimOriginOptions } from "../../world/sim/sim-origin.js";
 import type { Directed } from "./directed.js";
 import { fillRequest, loadRequest } from "./load-leases.js";
-import { call, castOf, getRequest, identityOf, setRequest, settle, successor } from "./parts.js";
+import { call, getRequest, identityOf, pickRoles, setRequest, settle, successor } from "./parts.js";
 import type { Stage } from "./stage.js";
 
 const namespace = "loose";
@@ -42,8 +42,8 @@ class OriginFixture {
   }
 
   worker(more: Partial<SimOriginOptions> = {}): SimOrigin {
-    const { scheduler, random, door, nodes } = this.#stage.cluster;
-    const options = { scheduler, random: random.fork(), door, nodes: [...nodes.keys()] };
+    const { scheduler, random, listener, nodes } = this.#stage.cluster;
+    const options = { scheduler, random: random.fork(), listener, nodes: [...nodes.keys()] };
     return new SimOrigin({ ...options, database: this.database, namespace, ...more });
   }
 
@@ -60,12 +60,12 @@ class OriginFixture {
       if (turn !== this.#reading) return;
       const node = random.pick([...nodes.values()]);
       const request = loadRequest({ namespace, key }, { leaseMs: 500 });
-      this.#ask(node.id, request, (reply) => {
+      this.#send(node.id, request, (reply) => {
         const lease = reply?.lease?.stamp;
         const row = this.database.read(key, this.source);
         if (lease !== undefined && row !== undefined) {
           scheduler.after(random.float() * 5, () => {
-            this.#ask(
+            this.#send(
               node.id,
               { ...fillRequest({ namespace, key }, lease, row), tags: [] },
               () => undefined,
@@ -83,10 +83,10 @@ class OriginFixture {
   }
 
   /** Reads until the key is in the cache. */
-  keep(key: string): void {
+  warm(key: string): void {
     const row = this.database.read(key, this.source);
     this.keepReading(key);
-    for (let looks = 0; looks < 200 && this.cached(key) !== row; looks++) this.#stage.runFor(10);
+    for (let tries = 0; tries < 200 && this.cached(key) !== row; tries++) this.#stage.runFor(10);
     this.stopReading();
     this.#stage.assume(this.cached(key) === row, `${row} is in the cache`);
   }
@@ -105,7 +105,7 @@ class OriginFixture {
   }
 
   /** Once the worker has finished, the cache holds the current row or none. */
-  judge(worker: SimOrigin, keys: readonly string[]): void {
+  check(worker: SimOrigin, keys: readonly string[]): void {
     this.#stage.until("a quiet database", () => this.database.isQuiet);
     this.#stage.eventually("the end of the log", () => worker.isDone);
     // A value that a reader had read before is either rejected or cached by now.
@@ -113,20 +113,25 @@ class OriginFixture {
     for (const key of keys) {
       const cached = this.cached(key);
       const row = this.database.read(key);
-      const isRight = cached === undefined || cached === row;
-      this.#stage.demand(isRight, "I25", `the cache has ${cached} of ${key}, the database ${row}`);
+      const isFresh = cached === undefined || cached === row;
+      this.#stage.demand(isFresh, "I25", `the cache has ${cached} of ${key}, the database ${row}`);
     }
   }
 
-  #ask(to: string, request: DataRequest, done: (reply: GetReply | undefined) => void): void {
-    this.#stage.cluster.door.ask(to as never, { kind: "data", request, epoch: 0 }, 800, (got) => {
-      done(got.kind === "reply" && got.reply.kind === "get" ? got.reply : undefined);
-    });
+  #send(to: string, request: DataRequest, done: (reply: GetReply | undefined) => void): void {
+    this.#stage.cluster.listener.ask(
+      to as never,
+      { kind: "data", request, epoch: 0 },
+      800,
+      (got) => {
+        done(got.kind === "reply" && got.reply.kind === "get" ? got.reply : undefined);
+      },
+    );
   }
 }
 
 /** What happens to the worker that writes. */
-type Fate = "answers" | "dies before the commit" | "dies after the commit";
+type WorkerOutcome = "answers" | "dies before the commit" | "dies after the commit";
 
 /** A node's listener for write-through requests. */
 class WriteListener {
@@ -141,7 +146,7 @@ class WriteListener {
     stage: Stage,
     database: SimDatabase,
     node: SimNode,
-    { lateMs, fate = "answers" }: { readonly lateMs: number; readonly fate?: Fate },
+    { lateMs, fate = "answers" }: { readonly lateMs: number; readonly fate?: WorkerOutcome },
   ) {
     this.#stage = stage;
     this.#node = node;
@@ -153,9 +158,9 @@ class WriteListener {
       const isCommitted = fate !== "dies before the commit";
       if (isCommitted) database.commit(fromUtf8(task.key), fromUtf8(task.value), lateMs);
       const end = { kind: "item", value: task.value, tags: [], ttlMs: undefined } as const;
-      const over = () => (fate === "answers" ? worker.ended(id, end) : worker.close());
+      const finish = () => (fate === "answers" ? worker.ended(id, end) : worker.close());
       const afterMs = fate === "answers" ? lateMs + 1 : 1;
-      scheduler.after(afterMs, () => process.run("client", over));
+      scheduler.after(afterMs, () => process.run("client", finish));
     });
     worker.show({ name: "sim", loadsFor: [], writesFor: [namespace], flushesFor: [] });
     this.close = () => process.run("client", () => worker.close());
@@ -168,21 +173,21 @@ class WriteListener {
 
   /** Starts a write. The returned object receives the response. */
   begin(request: SetRequest): { answer: Executed | undefined } {
-    const asked: { answer: Executed | undefined } = { answer: undefined };
+    const pending: { answer: Executed | undefined } = { answer: undefined };
     const { cache, clock, process } = this.#stage.running(this.#node);
     process.run("client", () => {
       const options = { deadline: after(clock.now(), 20_000), mayForward: true, epoch: 0 };
       cache.execute(request, options, (executed) => {
-        asked.answer = executed;
+        pending.answer = executed;
       });
     });
-    return asked;
+    return pending;
   }
 
   write(request: SetRequest): Executed | undefined {
-    const asked = this.begin(request);
-    this.#stage.eventually("the end of a write", () => asked.answer !== undefined);
-    return asked.answer;
+    const pending = this.begin(request);
+    this.#stage.eventually("the end of a write", () => pending.answer !== undefined);
+    return pending.answer;
   }
 }
 
@@ -191,7 +196,7 @@ const overtakenWrite: Directed = {
   rule: "PROTOCOL §14 a key whose write cannot be cached is invalidated before the reply",
   script(stage) {
     const fixture = new OriginFixture(stage).writeThrough();
-    const { shard, primary, backups } = castOf(stage);
+    const { shard, primary, backups } = pickRoles(stage);
     const key = stage.keyIn(shard);
     fixture.database.commit(key, "old");
     settle(stage);
@@ -201,13 +206,13 @@ const overtakenWrite: Directed = {
     // The lease ends with its primary, and a reader loads the old row.
     stage.kill(primary);
     successor(stage, shard, primary);
-    fixture.keep(key);
+    fixture.warm(key);
     stage.assume(written.answer === undefined, "the write goes on");
     stage.eventually("the end of the write", () => written.answer !== undefined);
     const row = fixture.database.read(key);
     const cached = fixture.cached(key);
-    const isRight = written.answer?.ok !== true || cached === undefined || cached === row;
-    stage.demand(isRight, "I25", `${cached} is cached after ${row} was acknowledged`);
+    const isFresh = written.answer?.ok !== true || cached === undefined || cached === row;
+    stage.demand(isFresh, "I25", `${cached} is cached after ${row} was acknowledged`);
   },
 };
 
@@ -242,14 +247,14 @@ const throughStorm: Directed = {
       stage.until("the end of a write", () => written.answer !== undefined || listener.isGone);
       if (!listener.isGone && written.answer?.ok === true) {
         const cached = fixture.cached(key);
-        const isRight = cached === undefined || cached === value;
-        stage.demand(isRight, "I25", `${cached} is cached after ${value} was acknowledged`);
+        const isFresh = cached === undefined || cached === value;
+        stage.demand(isFresh, "I25", `${cached} is cached after ${value} was acknowledged`);
       }
       stage.until("a quiet database", () => fixture.database.isQuiet);
       if (!listener.isGone) listener.close();
     }
     fixture.stopReading();
-    fixture.judge(worker, keys);
+    fixture.check(worker, keys);
     worker.disconnect();
   },
 };
@@ -259,7 +264,7 @@ const repeatedWrite: Directed = {
   rule: "PROTOCOL §14 a repeated write does not reach the origin a second time",
   script(stage) {
     const fixture = new OriginFixture(stage).writeThrough();
-    const { shard, backups } = castOf(stage);
+    const { shard, backups } = pickRoles(stage);
     const key = stage.keyIn(shard);
     const listener = new WriteListener(stage, fixture.database, backups[0], { lateMs: 1 });
     const identity = identityOf("writer", 1);
@@ -280,12 +285,12 @@ const lateCommit: Directed = {
     const fixture = new OriginFixture(stage);
     const worker = fixture.follow(fixture.worker());
     fixture.database.commit("row", "old");
-    fixture.keep("row");
+    fixture.warm("row");
     fixture.keepReading("row");
     fixture.database.commit("row", "new", 300);
     stage.runFor(400);
     fixture.stopReading();
-    fixture.judge(worker, ["row"]);
+    fixture.check(worker, ["row"]);
   },
 };
 
@@ -296,12 +301,12 @@ const lateBulk: Directed = {
     const fixture = new OriginFixture(stage);
     const worker = fixture.follow(fixture.worker());
     fixture.database.commit("row", "old");
-    fixture.keep("row");
+    fixture.warm("row");
     fixture.keepReading("row");
     fixture.database.commit("row", "new", 300, 5000);
     stage.runFor(400);
     fixture.stopReading();
-    fixture.judge(worker, ["row"]);
+    fixture.check(worker, ["row"]);
   },
 };
 
@@ -313,14 +318,14 @@ const deadWorker: Directed = {
     const first = fixture.follow(fixture.worker());
     fixture.database.commit("row", "old");
     stage.until("the end of the log", () => first.isDone);
-    fixture.keep("row");
-    const { door, nodes } = stage.cluster;
-    for (const id of nodes.keys()) door.setCut(id, true);
+    fixture.warm("row");
+    const { listener, nodes } = stage.cluster;
+    for (const id of nodes.keys()) listener.setCut(id, true);
     fixture.database.commit("row", "new");
     stage.runFor(100);
     first.disconnect();
-    for (const id of nodes.keys()) door.setCut(id, false);
-    fixture.judge(fixture.follow(fixture.worker()), ["row"]);
+    for (const id of nodes.keys()) listener.setCut(id, false);
+    fixture.check(fixture.follow(fixture.worker()), ["row"]);
   },
 };
 
@@ -330,9 +335,9 @@ const firstStart: Directed = {
   script(stage) {
     const fixture = new OriginFixture(stage);
     fixture.database.commit("row", "old");
-    fixture.keep("row");
+    fixture.warm("row");
     fixture.database.commit("row", "new");
-    fixture.judge(fixture.follow(fixture.worker()), ["row"]);
+    fixture.check(fixture.follow(fixture.worker()), ["row"]);
   },
 };
 
@@ -344,13 +349,13 @@ const lostSlot: Directed = {
     const first = fixture.follow(fixture.worker());
     fixture.database.commit("row", "old");
     stage.until("the end of the log", () => first.isDone);
-    fixture.keep("row");
+    fixture.warm("row");
     first.disconnect();
     fixture.database.commit("row", "new");
     fixture.database.loseSlots();
     const next = fixture.worker();
     stage.eventually("a worker that follows the log", () => next.isFollowing);
-    fixture.judge(next, ["row"]);
+    fixture.check(next, ["row"]);
   },
 };
 
@@ -360,13 +365,13 @@ const hiddenAtStart: Directed = {
   script(stage) {
     const fixture = new OriginFixture(stage);
     fixture.database.commit("row", "old");
-    fixture.keep("row");
+    fixture.warm("row");
     fixture.keepReading("row");
     fixture.database.commit("row", "new", 400);
     const worker = fixture.worker();
     stage.runFor(500);
     fixture.stopReading();
-    fixture.judge(fixture.follow(worker), ["row"]);
+    fixture.check(fixture.follow(worker), ["row"]);
   },
 };
 
@@ -384,13 +389,13 @@ function restored(name: string, rule: string, asNew: boolean): Directed {
       const backup = fixture.database.backUp();
       fixture.database.commit("row", "lost");
       stage.until("the end of the log", () => worker.isDone);
-      fixture.keep("row");
+      fixture.warm("row");
       worker.disconnect();
       fixture.database.restore(backup, asNew);
       // A new process has no state, so it must detect the change from the slot's name.
       const next = asNew ? fixture.worker() : worker;
       if (!asNew) next.connect();
-      fixture.judge(fixture.follow(next), ["row"]);
+      fixture.check(fixture.follow(next), ["row"]);
     },
   };
 }
@@ -405,12 +410,12 @@ const laggingReplica: Directed = {
     const worker = fixture.follow(fixture.worker({ hasReplica: true }));
     fixture.database.commit("row", "old");
     stage.runFor(400);
-    fixture.keep("row");
+    fixture.warm("row");
     fixture.keepReading("row");
     fixture.database.commit("row", "new");
     stage.runFor(400);
     fixture.stopReading();
-    fixture.judge(worker, ["row"]);
+    fixture.check(worker, ["row"]);
   },
 };
 
@@ -424,15 +429,15 @@ function replaced(name: string, rule: string, isFollowed: boolean): Directed {
       const worker = fixture.follow(fixture.worker());
       fixture.database.commit("row", "old");
       stage.until("the end of the log", () => worker.isDone);
-      fixture.keep("row");
-      const { door, nodes } = stage.cluster;
-      if (isFollowed) for (const id of nodes.keys()) door.setCut(id, true);
+      fixture.warm("row");
+      const { listener, nodes } = stage.cluster;
+      if (isFollowed) for (const id of nodes.keys()) listener.setCut(id, true);
       else worker.disconnect();
       fixture.database.replaceTable(new Map([["row", "new"]]));
       // The worker has reached the end of the log, but is not done until the cache is invalidated.
       if (isFollowed) stage.runFor(100);
-      for (const id of nodes.keys()) door.setCut(id, false);
-      fixture.judge(isFollowed ? worker : fixture.follow(fixture.worker()), ["row"]);
+      for (const id of nodes.keys()) listener.setCut(id, false);
+      fixture.check(isFollowed ? worker : fixture.follow(fixture.worker()), ["row"]);
     },
   };
 }
@@ -445,17 +450,17 @@ const awayAndBack: Directed = {
     const first = fixture.follow(fixture.worker());
     fixture.database.commit("row", "old");
     stage.until("the end of the log", () => first.isDone);
-    fixture.keep("row");
-    const { door, nodes } = stage.cluster;
-    for (const id of nodes.keys()) door.setCut(id, true);
-    fixture.database.isAway = true;
+    fixture.warm("row");
+    const { listener, nodes } = stage.cluster;
+    for (const id of nodes.keys()) listener.setCut(id, true);
+    fixture.database.isRenamed = true;
     stage.runFor(100);
     fixture.database.commit("row", "new");
     stage.runFor(100);
     first.disconnect();
-    fixture.database.isAway = false;
-    for (const id of nodes.keys()) door.setCut(id, false);
-    fixture.judge(fixture.follow(fixture.worker()), ["row"]);
+    fixture.database.isRenamed = false;
+    for (const id of nodes.keys()) listener.setCut(id, false);
+    fixture.check(fixture.follow(fixture.worker()), ["row"]);
   },
 };
 
@@ -467,14 +472,14 @@ const leftTooSoon: Directed = {
     const first = fixture.follow(fixture.worker({ mayBeKept: false }));
     fixture.database.commit("row", "old");
     stage.until("the end of the log", () => first.isDone);
-    fixture.keep("row");
-    const { door, nodes } = stage.cluster;
-    for (const id of nodes.keys()) door.setCut(id, true);
+    fixture.warm("row");
+    const { listener, nodes } = stage.cluster;
+    for (const id of nodes.keys()) listener.setCut(id, true);
     fixture.database.replaceTable(new Map([["row", "new"]]));
     stage.runFor(100);
     first.leave();
-    for (const id of nodes.keys()) door.setCut(id, false);
-    fixture.judge(fixture.follow(fixture.worker({ mayBeKept: false })), ["row"]);
+    for (const id of nodes.keys()) listener.setCut(id, false);
+    fixture.check(fixture.follow(fixture.worker({ mayBeKept: false })), ["row"]);
   },
 };
 
@@ -528,7 +533,7 @@ const storm: Directed = {
       }
     }
     fixture.stopReading();
-    fixture.judge(worker, keys);
+    fixture.check(worker, keys);
     worker.disconnect();
   },
 };

@@ -57,11 +57,11 @@ const partial: Directed = {
       // With two nodes, one becomes primary before the complete replica is back.
       start(stage, stage.others().slice(0, 2));
       stage.cluster.bootAll();
-      stage.eventually("a healthy cluster", () => stage.isWhole());
+      stage.eventually("a healthy cluster", () => stage.isHealthy());
       const isPartial = ({ running }: SimNode) =>
         running?.driver.shard(0 as never)?.replica.isPartial;
       stage.demand(!stage.others().some(isPartial), "I21", "an in-sync replica lacks items");
-      stage.cluster.checkWhole();
+      stage.cluster.checkCluster();
       stage.demand(has(stage, "sessions", "session"), "I10", "an unevictable item is gone");
       const isKept = has(stage, "pages", "page");
       stage.demand(
@@ -92,8 +92,8 @@ const outage: Directed = {
     stage.demand(`${fresh}` === "plain", "I23", `after the outage, ${fresh} are fresh`);
     const reported = () => stage.cluster.control.newest.losses.find(({ staleIn }) => staleIn);
     stage.eventually("a loss record", () => reported() !== undefined);
-    const told = `${reported()?.lostCount} of ${reported()?.staleIn}`;
-    stage.demand(told === "2 of sessions", "I20", `the loss record has ${told}`);
+    const recorded = `${reported()?.lostCount} of ${reported()?.staleIn}`;
+    stage.demand(recorded === "2 of sessions", "I20", `the loss record has ${recorded}`);
   },
 };
 

@@ -6,12 +6,12 @@ import type { DataRequest, SetRequest } from "../../../src/model/data-request.js
 import { clientId } from "../../../src/model/ids.js";
 import { hasMember } from "../../../src/model/shard-map.js";
 import type { ReplicationMessage } from "../../../src/replication/message.js";
-import type { Attempt, Question } from "../../world/sim/sim-listener.js";
+import type { Attempt, SimRequest } from "../../world/sim/sim-listener.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Stage } from "./stage.js";
 
 /** The nodes involved in one shard. */
-export type Cast = {
+export type ShardRoles = {
   readonly shard: number;
   readonly leader: SimNode;
   readonly primary: SimNode;
@@ -20,20 +20,20 @@ export type Cast = {
 };
 
 /** The nodes involved in a shard whose primary does not lead the control plane. */
-export function castOf(stage: Stage): Cast {
-  return castOfShard(stage, stage.shardOffLeader().id);
+export function pickRoles(stage: Stage): ShardRoles {
+  return rolesOfShard(stage, stage.shardOffLeader().id);
 }
 
 /** The nodes of a shard that has no replica on the Raft leader. */
-export function castWithoutLeader(stage: Stage): Cast {
+export function rolesOffLeader(stage: Stage): ShardRoles {
   const leader = stage.leader();
   const { id } = stage.shardWhere(({ primary, backups }) =>
     [primary, ...backups].every((member) => member !== undefined && member.node !== leader.id),
   );
-  return castOfShard(stage, id);
+  return rolesOfShard(stage, id);
 }
 
-export function castOfShard(stage: Stage, shard: number): Cast {
+export function rolesOfShard(stage: Stage, shard: number): ShardRoles {
   const leader = stage.leader();
   const primary = stage.primary(shard);
   const holders = stage.shard(shard).backups.map(({ node }) => node);
@@ -57,7 +57,7 @@ export function isInSync(stage: Stage, shard: number, node: SimNode): boolean {
 }
 
 /** Waits briefly for a condition, and returns whether it became true. */
-export function comes(stage: Stage, holds: () => boolean, withinMs: number): boolean {
+export function waitFor(stage: Stage, holds: () => boolean, withinMs: number): boolean {
   const end = stage.now + withinMs;
   while (!holds()) {
     if (stage.now >= end) return false;
@@ -93,7 +93,7 @@ export function restart(stage: Stage, shard: number, node: SimNode): void {
  * The primary logs records that reach no replica, is cut off until another node takes over, and
  * comes back with more records than the others. Returns the new primary.
  */
-export function depose(stage: Stage, { shard, primary }: Cast, act: () => void): SimNode {
+export function depose(stage: Stage, { shard, primary }: ShardRoles, act: () => void): SimNode {
   const others = stage.others(primary);
   for (const to of others) stage.drop({ from: primary, to, replication: recordsOf(shard) });
   act();
@@ -103,8 +103,8 @@ export function depose(stage: Stage, { shard, primary }: Cast, act: () => void):
 }
 
 /** Waits until the deposed primary has rejoined and caught up. */
-export function comeBack(stage: Stage, { shard, primary }: Cast, next: SimNode): void {
-  stage.mend([primary], stage.others(primary));
+export function rejoin(stage: Stage, { shard, primary }: ShardRoles, next: SimNode): void {
+  stage.reconnect([primary], stage.others(primary));
   const last = (node: SimNode) => node.running?.driver.shard(shard as never)?.replica.last();
   stage.eventually("the old primary's return", () => last(primary) === last(next));
 }
@@ -125,26 +125,31 @@ export function aboutShard(
 }
 
 /** Holds the response to an unrecorded request once it arrives. */
-export type Asking = { answer: Attempt | undefined };
+export type PendingCall = { answer: Attempt | undefined };
 
 /** Sends a request that is not recorded in the history. */
-export function send(stage: Stage, to: SimNode, request: Question, timeoutMs = 2500): Asking {
-  const asking: Asking = { answer: undefined };
-  stage.cluster.door.ask(to.id, request, timeoutMs, (attempt) => {
-    asking.answer = attempt;
+export function send(
+  stage: Stage,
+  to: SimNode,
+  request: SimRequest,
+  timeoutMs = 2500,
+): PendingCall {
+  const pending: PendingCall = { answer: undefined };
+  stage.cluster.listener.ask(to.id, request, timeoutMs, (attempt) => {
+    pending.answer = attempt;
   });
-  return asking;
+  return pending;
 }
 
 /** Sends an unrecorded request to one shard, and waits for its result. */
 export function call(stage: Stage, to: SimNode, request: DataRequest, epoch = 0): Attempt {
-  const asking = send(stage, to, { kind: "data", request, epoch });
-  stage.until("a response", () => asking.answer !== undefined);
-  return asking.answer ?? { kind: "lost" };
+  const pending = send(stage, to, { kind: "data", request, epoch });
+  stage.until("a response", () => pending.answer !== undefined);
+  return pending.answer ?? { kind: "lost" };
 }
 
 /** An attempt's response in one word: a reply's status, or the error's code. */
-export function answerText(attempt: Attempt | undefined): string {
+export function statusText(attempt: Attempt | undefined): string {
   if (attempt?.kind === "error") return attempt.error.code;
   if (attempt?.kind !== "reply") return attempt?.kind ?? "nothing";
   return "status" in attempt.reply ? attempt.reply.status : attempt.reply.kind;

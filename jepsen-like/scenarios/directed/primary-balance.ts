@@ -12,7 +12,7 @@ function ledBy(stage: Stage, node: SimNode): number {
 }
 
 /** A machine is paused for longer than a lease, keeps all replicas, and continues. */
-const stoodStill: Directed = {
+const paused: Directed = {
   name: "leadership-returns",
   rule: "§7 a node regains its share of primaries after a brief outage",
   script(stage) {
@@ -37,8 +37,8 @@ const chosen: Directed = {
     stage.until("version 3", () => stage.cluster.control.newest.clusterVersion >= 3);
     // With surplus primaries already on it, the balancer could move those instead of the chosen
     // ones.
-    const isCaughtUp = () => stage.others().every((one) => ledBy(stage, one) === 1);
-    stage.until("each node leads one shard", () => isCaughtUp() && stage.isWhole());
+    const isBalanced = () => stage.others().every((one) => ledBy(stage, one) === 1);
+    stage.until("each node leads one shard", () => isBalanced() && stage.isHealthy());
     const others = stage.cluster.control.newest.shards.filter(
       ({ primary }) => primary?.node !== node.id,
     );
@@ -51,4 +51,4 @@ const chosen: Directed = {
   },
 };
 
-export const levelingScenarios: readonly Directed[] = [stoodStill, chosen];
+export const primaryBalanceScenarios: readonly Directed[] = [paused, chosen];

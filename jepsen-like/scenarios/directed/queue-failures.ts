@@ -4,7 +4,8 @@
 import { type JournalMode, journalModes } from "../../../src/model/settings.js";
 import type { Directed } from "./directed.js";
 import {
-  awaitWhole,
+  AckedWrites,
+  awaitHealthy,
   crashAll,
   createDurable,
   indexOf,
@@ -12,9 +13,8 @@ import {
   type Outcome,
   read,
   reopened,
-  Written,
 } from "./durable-parts.js";
-import { castOfShard, isInSync, recordsOf } from "./parts.js";
+import { isInSync, recordsOf, rolesOfShard } from "./parts.js";
 import type { Stage } from "./stage.js";
 
 /** `old` means all but the latest write. */
@@ -71,7 +71,7 @@ const rows: readonly Row[] = [
     name: "lagging-backup",
     cells: { off: "old", written: "old", synced: "old" },
     fail(stage, write) {
-      const { primary, backups } = castOfShard(stage, 0);
+      const { primary, backups } = rolesOfShard(stage, 0);
       const rule = stage.drop({ from: primary, replication: recordsOf(0) });
       write();
       stage.assume(!isInSync(stage, 0, backups[0]), "the backup has left the in-sync set");
@@ -112,9 +112,9 @@ function scriptOf({ name, fail, cells }: Row): Directed {
       createDurable(stage);
       for (const journal of journalModes) {
         stage.cluster.bootAll();
-        awaitWhole(stage);
+        awaitHealthy(stage);
         stage.changeSettings({ journal, recoveryTimeoutMs: 2000 });
-        const written = new Written(stage);
+        const written = new AckedWrites(stage);
         const [old, latest] = [`old ${journal}`, `latest ${journal}`];
         written.put(old);
         stage.runFor(1500);

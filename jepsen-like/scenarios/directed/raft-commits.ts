@@ -15,7 +15,7 @@ function ackIsDurable(stage: Stage): void {
   stage.runFor(100);
   stage.kill(n1);
   stage.kill(n2);
-  stage.mend([n3], [n1, n2]);
+  stage.reconnect([n3], [n1, n2]);
   n2.boot();
   stage.eventually("a leader without n1", () => stage.cluster.leader() !== undefined);
   stage.runFor(200);
@@ -33,7 +33,7 @@ function oldTermEntries(stage: Stage): void {
   stage.kill(n2);
   const onlyN1 = stage.drop({ from: n3, raft: isVote });
   onlyN2.discard();
-  stage.mend([n1], [n3]);
+  stage.reconnect([n1], [n3]);
   stage.until("n1 leads again", () => stage.cluster.leader() === n1);
   stage.until("n3 has the old entry", () => logEnd(stage, n3) >= old);
   stage.drop({ from: n1, to: n3, raft: hasEntries });
@@ -67,7 +67,7 @@ function staleAppend(stage: Stage): void {
   stale.flush(1);
   stage.runFor(50);
   stage.kill(n2);
-  stage.mend([n1], [n3]);
+  stage.reconnect([n1], [n3]);
   stage.runFor(3000);
 }
 
@@ -93,7 +93,7 @@ function emptyAcks(stage: Stage): void {
   stage.runFor(100);
   stage.kill(n1);
   n3.restore();
-  stage.mend([n2], [n3]);
+  stage.reconnect([n2], [n3]);
   n3.boot();
   stage.eventually("a leader without n1", () => stage.cluster.leader() !== undefined);
   stage.runFor(200);
@@ -108,7 +108,7 @@ function lateSnapshot(stage: Stage): void {
     stage.runFor(20);
   }
   const chunks = stage.hold({ to: n3, raft: ({ kind }) => kind === "snapshotChunk" });
-  stage.mend([n3], stage.others(n3));
+  stage.reconnect([n3], stage.others(n3));
   stage.until("a snapshot for n3", () => chunks.held.length > 0);
   chunks.stop();
   stage.until("n3 caught up", () => committed(stage, n3) >= committed(stage, stage.leader()));

@@ -52,7 +52,7 @@ function noVote(stage: Stage): void {
   stage.runFor(200);
   stage.assume(logEnd(stage, n3) < end, "n3 lacks it");
   stage.kill(n1);
-  stage.mend([n2], [n3]);
+  stage.reconnect([n2], [n3]);
   stage.runFor(3000);
 }
 
@@ -73,7 +73,7 @@ function noCampaign(stage: Stage): void {
   stage.assume(logEnd(stage, n3) < end, "n3 lacks it");
   stage.assume(logEnd(stage, n2) <= logEnd(stage, n3), "n2 has no more than n3");
   stage.kill(n1);
-  stage.mend([n2], [n3]);
+  stage.reconnect([n2], [n3]);
   stage.runFor(3000);
 }
 

@@ -96,7 +96,7 @@ function voteForTheComplete(stage: Stage): void {
   stage.runFor(200);
   stage.kill(n1);
   const onlyN3 = stage.drop({ from: n2, raft: isVote });
-  stage.mend([n3], [n2]);
+  stage.reconnect([n3], [n2]);
   stage.runFor(2500);
   onlyN3.discard();
   stage.eventually("n2 leads", () => stage.cluster.leader() === n2);
@@ -112,7 +112,7 @@ function emptyVoter(stage: Stage): void {
   n3.replace();
   for (const { process } of n3.processes().slice(1)) process.pause();
   stage.kill(n1);
-  stage.mend([n2], [n1, n3]);
+  stage.reconnect([n2], [n1, n3]);
   stage.runFor(3000);
 }
 

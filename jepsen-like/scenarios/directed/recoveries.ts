@@ -54,7 +54,7 @@ const lateRequest: Directed = {
     const first = create(stage, stage.leader(), request);
     stage.assume(first?.ok === true, "it was applied");
     loseCluster(stage, behind, others);
-    stage.mend([behind], others);
+    stage.reconnect([behind], others);
     stage.cluster.bootAll();
     stage.eventually("a leader", () => stage.cluster.leader() !== undefined);
     const again = create(stage, behind, request);
@@ -68,16 +68,16 @@ const oldVoter: Directed = {
   rule: "§11 a voter of the lost cluster is rejected by the new one until it rejoins empty",
   knobs: { nodes: 5, voters: 5 },
   script(stage) {
-    const [from, stranger, ...lost] = stage.others();
-    if (from === undefined || stranger === undefined) return;
-    stage.kill(stranger);
+    const [from, oldNode, ...lost] = stage.others();
+    if (from === undefined || oldNode === undefined) return;
+    stage.kill(oldNode);
     loseCluster(stage, from, lost);
-    for (const node of [from, stranger]) node.boot();
-    const record = () => stage.cluster.control.newest.nodes.get(stranger.id);
-    stage.eventually("the old voter's exit", () => stranger.running === undefined);
+    for (const node of [from, oldNode]) node.boot();
+    const record = () => stage.cluster.control.newest.nodes.get(oldNode.id);
+    stage.eventually("the old voter's exit", () => oldNode.running === undefined);
     for (const node of lost) node.boot();
     stage.runFor(1000);
-    stranger.boot();
+    oldNode.boot();
     stage.eventually("the old voter as a member", () => record()?.state === "ACTIVE");
   },
 };
@@ -95,7 +95,7 @@ const oldLeader: Directed = {
     loseCluster(stage, behind, stage.others(behind, old));
     behind.boot();
     stage.eventually("a leader", () => stage.cluster.primaryOf(0) === behind);
-    stage.mend([behind], others);
+    stage.reconnect([behind], others);
     stage.resume(old);
     stage.eventually("the end of the old leader", () => old.running === undefined);
   },

@@ -5,7 +5,7 @@ import { utf8 } from "../../../src/base/bytes.js";
 import { slotOf } from "../../../src/model/slot.js";
 import { RedisLoad, redisNamespace, redisVersionNeeded } from "../redis-workload.js";
 import type { Directed } from "./directed.js";
-import { castOfShard, handTo, successor } from "./parts.js";
+import { handTo, rolesOfShard, successor } from "./parts.js";
 import { stopAll } from "./restarts.js";
 import type { Stage } from "./stage.js";
 
@@ -29,15 +29,15 @@ const throughChanges: Directed = {
     load.start(3, 150);
     const work = (): void => {
       stage.runFor(1500);
-      stage.eventually("a healthy cluster", () => stage.isWhole());
+      stage.eventually("a healthy cluster", () => stage.isHealthy());
     };
     work();
-    const { shard, primary } = castOfShard(stage, busyShard(stage));
+    const { shard, primary } = rolesOfShard(stage, busyShard(stage));
     stage.kill(primary);
     successor(stage, shard, primary);
     primary.boot();
     work();
-    handTo(stage, shard, castOfShard(stage, shard).backups[0]);
+    handTo(stage, shard, rolesOfShard(stage, shard).backups[0]);
     work();
     stage.split(shard);
     stage.eventually("a split", () => cluster.shardCount === 4);

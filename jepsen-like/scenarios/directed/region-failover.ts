@@ -63,7 +63,7 @@ function setUp(stage: Stage, { regions = 2, link = "deletes", bytesMax }: Plan =
 }
 
 /** Injects a fault in a region, and returns a function that ends it. */
-function disturb({ links, client }: ReturnType<typeof setUp>, number: number): () => void {
+function injectFault({ links, client }: ReturnType<typeof setUp>, number: number): () => void {
   const region = links.region(number);
   const fault = links.world.random.pick(["cut", "cut", "kill", "worker"]);
   links.region(0).stage.note(`fault ${fault} in ${region.name}`);
@@ -82,8 +82,8 @@ function disturb({ links, client }: ReturnType<typeof setUp>, number: number): (
 function underRandomFaults(stage: Stage): void {
   const { random, scheduler } = stage.cluster;
   const link = random.pick(["deletes", "writes"]);
-  const scene = setUp(stage, { regions: 3, link, bytesMax: random.pick([400, 100_000]) });
-  const { links, client } = scene;
+  const fixture = setUp(stage, { regions: 3, link, bytesMax: random.pick([400, 100_000]) });
+  const { links, client } = fixture;
   const use = (key: string): void => {
     if (client.isStopped) return;
     const next = () => void scheduler.after(random.float() * 500, () => use(key));
@@ -98,12 +98,12 @@ function underRandomFaults(stage: Stage): void {
     stage.runFor(random.pick([500, 2000, 4500]));
     const number = random.chance(0.6) ? client.active : random.between(0, 2);
     ends.get(number)?.();
-    if (!ends.delete(number)) ends.set(number, disturb(scene, number));
+    if (!ends.delete(number)) ends.set(number, injectFault(fixture, number));
   }
   for (const end of ends.values()) end();
-  scene.movesTo(0, 40_000);
+  fixture.movesTo(0, 40_000);
   stage.runFor(1000);
-  scene.finish();
+  fixture.finish();
 }
 
 const scripts: readonly Directed[] = [
@@ -124,10 +124,10 @@ const scripts: readonly Directed[] = [
       links.worker(links.region(0)).stop("killed");
       change("c", "keys");
       change("d", "tags");
-      client.losesRepetitions = true;
+      client.losesReplays = true;
       for (const node of stage.others()) stage.kill(node);
       movesTo(1, 5000);
-      client.losesRepetitions = false;
+      client.losesReplays = false;
       const hits = keys.filter((key) => typeof read(key) === "number").join("");
       stage.demand(hits === "bef", "I55", `the fallback has kept the keys "${hits}"`);
       finish();
@@ -137,18 +137,18 @@ const scripts: readonly Directed[] = [
     name: "client-record-overflows",
     rule: "§20 a client whose record overflows bypasses the namespace, and flushes nothing",
     script(stage) {
-      const scene = setUp(stage, { bytesMax: tinyRecord });
-      for (const key of keys) scene.change(key, "set");
-      scene.failOver();
-      for (const key of keys) scene.read(key);
-      for (const key of keys) scene.change(key, "set");
-      const home = scene.links.region(0);
-      scene.links.setOther(home, "warm");
-      scene.client.unreachable.clear();
-      scene.movesTo(0, 15_000);
-      for (const key of keys) scene.read(key);
-      stage.demand(scene.links.statusOf(home, "warm") === "HIT", "I55", "the client has flushed");
-      scene.finish();
+      const fixture = setUp(stage, { bytesMax: tinyRecord });
+      for (const key of keys) fixture.change(key, "set");
+      fixture.failOver();
+      for (const key of keys) fixture.read(key);
+      for (const key of keys) fixture.change(key, "set");
+      const home = fixture.links.region(0);
+      fixture.links.setOther(home, "warm");
+      fixture.client.unreachable.clear();
+      fixture.movesTo(0, 15_000);
+      for (const key of keys) fixture.read(key);
+      stage.demand(fixture.links.statusOf(home, "warm") === "HIT", "I55", "the client has flushed");
+      fixture.finish();
     },
   },
   {
@@ -191,7 +191,7 @@ const scripts: readonly Directed[] = [
       // The margin allows for the drift of the target's clock.
       const isWrong = stage.now - lagMs > writtenAt + 100 && links.statusOf(target, key) === "HIT";
       stage.demand(!isWrong, "I54", "the link has confirmed a write that it has not delivered");
-      stage.mend([primary], stage.others(primary));
+      stage.reconnect([primary], stage.others(primary));
       links.finish({ allowsGaps: true });
     },
   },

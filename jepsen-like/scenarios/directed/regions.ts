@@ -8,20 +8,20 @@ import { settingsForLease } from "../../../src/model/settings.js";
 import { slotOf } from "../../../src/model/slot.js";
 import { ReadYourWrites } from "../../../src/service/read-your-writes.js";
 import { redisRequest, repliesText } from "../../world/sim/redis-requests.js";
-import type { Question } from "../../world/sim/sim-listener.js";
+import type { SimRequest } from "../../world/sim/sim-listener.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import type { RegionKnobs } from "../../world/sim/sim-regions.js";
 import type { Directed } from "./directed.js";
 import {
   aboutShard,
-  answerText,
   call,
-  castOf,
   getRequest,
   isInSync,
+  pickRoles,
   recordsOf,
   send,
   setRequest,
+  statusText,
 } from "./parts.js";
 import type { Stage } from "./stage.js";
 
@@ -55,10 +55,10 @@ function isServedRemotely(stage: Stage, shard: number): boolean {
 }
 
 /** The status of a read that accepts stale values and takes no load lease. */
-export function takeStale(stage: Stage, shard: number, key: string): string {
+export function staleReadStatus(stage: Stage, shard: number, key: string): string {
   const node = stage.primary(shard);
   const how = { lease: "none", leaseMs: 0, waitMs: 0, acceptStale: true, near: false } as const;
-  return answerText(
+  return statusText(
     call(stage, node, { kind: "load", namespace: "strict", key: utf8(key), ...how }),
   );
 }
@@ -72,9 +72,9 @@ const followers: Directed = {
     const key = stage.keyIn(0);
     stage.set(key);
     stage.cut(home, abroad);
-    const begun = stage.now;
-    stage.ask({ key, action: { f: "delete" }, at: [stage.primary(0)] });
-    stage.demand(stage.now - begun < 100, "I22", "a delete waits for a region without a replica");
+    const started = stage.now;
+    stage.perform({ key, action: { f: "delete" }, at: [stage.primary(0)] });
+    stage.demand(stage.now - started < 100, "I22", "a delete waits for a region without a replica");
   },
 };
 
@@ -105,13 +105,13 @@ const refused: Directed = {
   knobs: threeRegions({ survive: "region" }),
   script(stage) {
     const { home, abroad } = sides(stage);
-    const { shard, primary, backups } = castOf(stage);
+    const { shard, primary, backups } = pickRoles(stage);
     const [backup] = backups;
     // The leader must be in the home region, so that the primary keeps its lease.
     stage.assume(home.includes(stage.leader()), "the leader is at home");
     for (const from of abroad) stage.drop({ from, to: primary, replication: aboutShard(shard) });
     const write = () =>
-      answerText(call(stage, primary, setRequest(stage.keyIn(shard), stage.value())));
+      statusText(call(stage, primary, setRequest(stage.keyIn(shard), stage.value())));
     write();
     stage.until("a shrink", () => !isInSync(stage, shard, backup));
     stage.runFor(100);
@@ -120,7 +120,7 @@ const refused: Directed = {
   },
 };
 
-const goesOn: Directed = {
+const regionExcluded: Directed = {
   name: "regions-one-goes-on",
   rule: "§13 after region_patience in-sync writes stop waiting for lost regions",
   knobs: threeRegions({ survive: "region", regionPatienceMs: 4000 }),
@@ -130,7 +130,7 @@ const goesOn: Directed = {
     // Asia votes, but cannot host a replica.
     for (const to of stage.region("ap")) stage.drop({ to, kind: "replication" });
     for (const node of stage.region("us")) stage.kill(node);
-    const write = () => answerText(call(stage, stage.primary(0), setRequest(key, stage.value())));
+    const write = () => statusText(call(stage, stage.primary(0), setRequest(key, stage.value())));
     stage.runFor(3500);
     const early = write();
     stage.demand(early === "NOT_ENOUGH_REPLICAS", "I10", `a write to one region ended ${early}`);
@@ -155,14 +155,14 @@ const late: Directed = {
   rule: "§13 with survive=region no in-sync write is acknowledged once one region has all replicas",
   knobs: threeRegions({ survive: "region" }),
   script(stage) {
-    const { shard, primary, backups } = castOf(stage);
+    const { shard, primary, backups } = pickRoles(stage);
     const [backup] = backups;
     stage.drop({ from: backup, to: primary, replication: aboutShard(shard) });
     const set = { f: "set", value: stage.value() } as const;
-    const begun = stage.begin({ key: stage.keyIn(shard), action: set, at: [primary] });
+    const started = stage.begin({ key: stage.keyIn(shard), action: set, at: [primary] });
     stage.until("a shrink", () => !isInSync(stage, shard, backup));
     stage.runFor(100);
-    const { ending } = begun.operation;
+    const { ending } = started.operation;
     stage.demand(ending !== "ok", "I10", "a write that one region has was acknowledged");
   },
 };
@@ -172,18 +172,18 @@ const unresolved: Directed = {
   rule: "§13 a proposed set may be committed already, so it must span two regions, too",
   knobs: threeRegions({ survive: "region" }),
   script(stage) {
-    const { shard, primary, backups } = castOf(stage);
+    const { shard, primary, backups } = pickRoles(stage);
     const [backup] = backups;
     const acks = stage.hold({ from: backup, to: primary, replication: aboutShard(shard, "ack") });
     const set = { f: "set", value: stage.value() } as const;
-    const begun = stage.begin({ key: stage.keyIn(shard), action: set, at: [primary] });
+    const started = stage.begin({ key: stage.keyIn(shard), action: set, at: [primary] });
     stage.runFor(500);
     // The primary does not learn that its proposal was committed.
     stage.drop({ to: primary, raft: ({ kind }) => kind === "append" });
     stage.until("a shrink", () => !isInSync(stage, shard, backup));
     acks.release();
     stage.runFor(60);
-    const { ending } = begun.operation;
+    const { ending } = started.operation;
     stage.demand(ending !== "ok", "I10", "a write was acknowledged by an outdated in-sync set");
   },
 };
@@ -193,18 +193,18 @@ const cutOff: Directed = {
   rule: "§13 a partitioned region rejects writes at once instead of waiting for home",
   knobs: threeRegions(),
   script(stage) {
-    const here = stage.region("us");
-    const [node = stage.node(3)] = here;
+    const local = stage.region("us");
+    const [node = stage.node(3)] = local;
     const key = stage.keyIn(0);
     const write = () => setRequest(key, stage.value());
-    stage.cut(here, stage.others(...here));
+    stage.cut(local, stage.others(...local));
     const cutAt = stage.now;
     const first = send(stage, node, { kind: "data", request: write(), epoch: 0 });
     stage.until("a response", () => first.answer !== undefined);
     const knownAfterMs = stage.now - cutAt;
     stage.demand(knownAfterMs < 1000, "I22", `a write waited ${knownAfterMs} ms for a lost region`);
     // It was in flight when the link was cut.
-    const answer = answerText(first.answer);
+    const answer = statusText(first.answer);
     stage.demand(
       answer === "INDETERMINATE",
       "I10",
@@ -212,21 +212,21 @@ const cutOff: Directed = {
     );
     const byTag = { kind: "invalidate", namespace: "strict", tags: ["red"] } as const;
     for (let turn = 0; turn < 10; turn++) {
-      const begun = stage.now;
-      const one: Question =
+      const started = stage.now;
+      const one: SimRequest =
         turn % 2 === 0
           ? { kind: "data", request: write(), epoch: 0 }
           : { ...byTag, wholeNamespace: false };
       const asking = send(stage, node, one);
       stage.until("a response", () => asking.answer !== undefined);
-      const refusal = answerText(asking.answer);
-      const tookMs = stage.now - begun;
+      const refusal = statusText(asking.answer);
+      const tookMs = stage.now - started;
       stage.demand(refusal === "NO_PRIMARY", "I22", `a write of a lost region ended ${refusal}`);
       stage.demand(tookMs < 50, "I22", `a refusal took ${tookMs} ms`);
       stage.runFor(300);
     }
-    stage.mend(here, stage.others(...here));
-    stage.eventually("writes", () => answerText(call(stage, node, write())) === "STORED", 2000);
+    stage.reconnect(local, stage.others(...local));
+    stage.eventually("writes", () => statusText(call(stage, node, write())) === "STORED", 2000);
   },
 };
 
@@ -235,12 +235,12 @@ const namedReplicas: Directed = {
   rule: "§13 wait=all reports unreachable replicas in a partitioned region",
   knobs: threeRegions(),
   script(stage) {
-    const here = stage.region("us");
+    const local = stage.region("us");
     const [home = stage.node(1)] = stage.region("eu");
     const key = stage.keyIn(0);
     stage.set(key);
     stage.runFor(1000);
-    stage.cut(here, stage.others(...here));
+    stage.cut(local, stage.others(...local));
     stage.runFor(8000);
     const what = { kind: "invalidate", namespace: "strict", tags: [] } as const;
     const asking = send(stage, home, { ...what, wholeNamespace: true, wait: "ALL" });
@@ -248,10 +248,9 @@ const namedReplicas: Directed = {
     const { answer } = asking;
     const isComplete = answer?.kind === "receipt" && answer.complete;
     const any = { ...getRequest(key), readMode: "any" } as DataRequest;
-    const answers = here.map((node) => answerText(call(stage, node, any)));
+    const answers = local.map((node) => statusText(call(stage, node, any)));
     stage.assume(answers.includes("HIT"), "the region still serves stale reads");
-    const text =
-      "wait=all completed while a partitioned region still has the items";
+    const text = "wait=all completed while a partitioned region still has the items";
     stage.demand(!isComplete, "I23", text);
     const own = send(stage, home, { ...what, wholeNamespace: true, wait: "REGION", region: "us" });
     stage.until("a response", () => own.answer !== undefined);
@@ -264,15 +263,15 @@ const namedWithoutHome: Directed = {
   rule: "§9 with read_mode=any, wait=all reports a partitioned replica",
   script(stage) {
     const leader = stage.leader();
-    const [apart = leader] = stage.others(leader);
+    const [isolated = leader] = stage.others(leader);
     stage.admin(leader, "a namespace", (admin, options, done) => {
       const config = { read_mode: "any", max_bytes: "16mb" };
       admin.createNamespace({ name: "lax", config }, options, done);
     });
     stage.runFor(500);
-    stage.cut([apart], stage.others(apart));
+    stage.cut([isolated], stage.others(isolated));
     stage.eventually("its fence", () => {
-      return stage.cluster.control.newest.nodes.get(apart.id)?.state === "FENCED";
+      return stage.cluster.control.newest.nodes.get(isolated.id)?.state === "FENCED";
     });
     stage.runFor(2 * stage.fullLeaseMs);
     const isComplete = (namespace: string): boolean => {
@@ -306,7 +305,7 @@ function foundBy(reply: DataReply): string {
   return isFound ? "HIT" : "MISS";
 }
 
-const nearAtEveryListener: Directed = {
+const defaultReadMode: Directed = {
   name: "regions-read-mode-at-every-door",
   rule: "§13 reads default to their namespace's mode, with read-your-writes consistency",
   knobs: threeRegions(),
@@ -322,9 +321,11 @@ const nearAtEveryListener: Directed = {
     for (const node of stage.region("us")) {
       const readYourWrites = new ReadYourWrites();
       /** Runs a request of one connection, and returns how long it took and what it found. */
-      const ask = (request: DataRequest): { readonly tookMs: number; readonly answer: string } => {
+      const execute = (
+        request: DataRequest,
+      ): { readonly tookMs: number; readonly answer: string } => {
         const { process, clock, cache } = stage.running(node);
-        const begun = stage.now;
+        const started = stage.now;
         let answer: string | undefined;
         process.run("client", () => {
           const options = {
@@ -338,20 +339,20 @@ const nearAtEveryListener: Directed = {
           });
         });
         stage.until("a response", () => answer !== undefined);
-        return { tookMs: stage.now - begun, answer: answer ?? "" };
+        return { tookMs: stage.now - started, answer: answer ?? "" };
       };
       const what = { namespace: "strict", key: utf8(key) };
       const reads = readsOf(key);
       for (const read of reads) {
-        const { answer, tookMs } = ask(read);
+        const { answer, tookMs } = execute(read);
         stage.demand(answer === "HIT", "I22", `a ${read.kind} at ${node.id} finds ${answer}`);
         stage.demand(tookMs < 40, "I22", `a ${read.kind} took ${tookMs} ms, so it was remote`);
       }
       // The replicas nearby do not learn of it yet.
       const late = stage.region("us").map((to) => stage.drop({ to, replication: aboutShard(0) }));
-      ask({ kind: "delete", ...what });
+      execute({ kind: "delete", ...what });
       for (const read of reads) {
-        const { answer } = ask(read);
+        const { answer } = execute(read);
         stage.demand(answer === "MISS", "I18", `after its delete, a ${read.kind} finds ${answer}`);
       }
       for (const rule of late) rule.discard();
@@ -361,7 +362,7 @@ const nearAtEveryListener: Directed = {
   },
 };
 
-const votesGoHome: Directed = {
+const votersMoveHome: Directed = {
   name: "regions-votes-go-home",
   rule: "§13 home and any one other region have a majority of the votes",
   knobs: {
@@ -386,12 +387,12 @@ const votesGoHome: Directed = {
     stage.eventually("a voter at home", () => votersAt(home) > 0, 20_000);
     stage.eventually("a leader at home", () => home.includes(stage.leader()), 20_000);
     for (const region of ["us", "ap"]) {
-      const here = stage.region(region);
-      stage.cut(here, stage.others(...here));
+      const local = stage.region(region);
+      stage.cut(local, stage.others(...local));
       stage.runFor(6000);
       const isServed = home.some((node) => stage.serves(node, 0));
       stage.demand(isServed, "I22", `home stops when ${region} is lost`);
-      stage.mend(here, stage.others(...here));
+      stage.reconnect(local, stage.others(...local));
       stage.runFor(3000);
     }
   },
@@ -456,17 +457,17 @@ const relayLost: Directed = {
     for (const from of nodes) {
       for (const to of nodes) if (from !== to) stage.drop({ from, to, kind: "replication" });
     }
-    stage.ask({ key, action: { f: "delete" }, at: [stage.primary(0)] });
+    stage.perform({ key, action: { f: "delete" }, at: [stage.primary(0)] });
     const deletedAt = stage.now;
     // Meanwhile no replica may report itself as fresher than it is.
     const bounded = { ...getRequest(key), readMode: "bounded", maxStalenessMs: 300 } as DataRequest;
     while (stage.now - deletedAt < 1500) {
       stage.runFor(100);
       for (const node of nodes) {
-        const begun = stage.now - deletedAt;
-        const answer = answerText(call(stage, node, bounded));
-        const isOld = answer === "HIT" && begun > 300;
-        stage.demand(!isOld, "I19", `${node.id} has ${value} ${begun} ms after its delete`);
+        const started = stage.now - deletedAt;
+        const answer = statusText(call(stage, node, bounded));
+        const isOld = answer === "HIT" && started > 300;
+        stage.demand(!isOld, "I19", `${node.id} has ${value} ${started} ms after its delete`);
       }
     }
     stage.eventually("the delete in every region", isLevel, 1000);
@@ -483,7 +484,7 @@ const timeouts: Directed = {
     const value = stage.set(key);
     stage.cut(home, abroad);
     stage.runFor(15_000);
-    stage.mend(home, abroad);
+    stage.reconnect(home, abroad);
     stage.eventually("home", () => home.some((node) => stage.serves(node, 0)));
     const answer = stage.get(key);
     stage.demand(answer === value, "I10", `${key} is ${answer} after a brief partition`);
@@ -528,7 +529,7 @@ const oneLink: Directed = {
   },
 };
 
-const heardByOthers: Directed = {
+const indirectlyReachable: Directed = {
   name: "regions-heard-by-others",
   rule: "§13 a shard is never reset while a replica is reachable, even indirectly",
   knobs: threeRegions({ regionPatienceMs: 3000 }),
@@ -538,14 +539,14 @@ const heardByOthers: Directed = {
     // Prevent leadership transfers meanwhile.
     stage.drop({ raft: ({ kind }) => kind === "timeoutNow" });
     stage.runFor(25_000);
-    stage.mend(stage.region("eu"), stage.region("us"));
+    stage.reconnect(stage.region("eu"), stage.region("us"));
     stage.eventually("a primary", () => stage.others().some((node) => stage.serves(node, 0)));
     const answer = stage.get(key);
     stage.demand(answer === value, "I31", `${key} is ${answer}, although Asia reached a replica`);
   },
 };
 
-const apart: Directed = {
+const isolated: Directed = {
   name: "regions-return-apart",
   rule: "§13 the first node of a region that is back does not end the wait for the others",
   knobs: threeRegions(),
@@ -556,7 +557,7 @@ const apart: Directed = {
     stage.cut(home, abroad);
     stage.runFor(12_000);
     for (const node of home) {
-      stage.mend([node], abroad);
+      stage.reconnect([node], abroad);
       stage.runFor(500);
     }
     const answers = keys.map((key) => stage.get(key));
@@ -567,12 +568,12 @@ const apart: Directed = {
 /**
  * The home region deletes a key that others still hold, then is partitioned beyond their timeout.
  */
-function deleteAndVanish(stage: Stage, key: string): void {
+function deleteAndPartition(stage: Stage, key: string): void {
   const { home, abroad } = sides(stage);
   stage.set(key);
   stage.runFor(500);
   const rules = abroad.map((to) => stage.drop({ to, replication: aboutShard(0) }));
-  const { ending } = stage.ask({ key, action: { f: "delete" }, at: [stage.primary(0)] });
+  const { ending } = stage.perform({ key, action: { f: "delete" }, at: [stage.primary(0)] });
   stage.assume(ending === "ok", "home acknowledges a delete");
   stage.cut(home, abroad);
   for (const rule of rules) rule.discard();
@@ -587,10 +588,10 @@ const stale: Directed = {
   knobs: lossy,
   script(stage) {
     const key = stage.keyIn(0);
-    deleteAndVanish(stage, key);
+    deleteAndPartition(stage, key);
     const answer = stage.get(key, { at: sides(stage).abroad });
     stage.demand(answer === undefined, "I23", `${key} is ${answer} after its delete`);
-    const old = takeStale(stage, 0, key);
+    const old = staleReadStatus(stage, 0, key);
     stage.demand(old === "STALE", "I22", `callers that take stale values get ${old}`);
   },
 };
@@ -601,17 +602,17 @@ const returned: Directed = {
   knobs: lossy,
   script(stage) {
     const key = stage.keyIn(0);
-    deleteAndVanish(stage, key);
+    deleteAndPartition(stage, key);
     const { home, abroad } = sides(stage);
     const leader = stage.primary(0);
-    stage.mend(home, abroad);
+    stage.reconnect(home, abroad);
     const last = () => leader.running?.driver.shard(0 as never)?.replica.last();
     const isBack = (node: SimNode) => {
       const replica = node.running?.driver.shard(0 as never)?.replica;
       return replica?.position().staged === false && replica.last() === last();
     };
     stage.eventually("the return of a replica", () => home.some(isBack), 30_000);
-    const old = takeStale(stage, 0, key);
+    const old = staleReadStatus(stage, 0, key);
     stage.demand(old === "MISS", "I23", `a deleted value is ${old} after home returned`);
   },
 };
@@ -620,21 +621,21 @@ export const regionScenarios: readonly Directed[] = [
   followers,
   survives,
   refused,
-  goesOn,
+  regionExcluded,
   late,
   unresolved,
   cutOff,
   namedReplicas,
   namedWithoutHome,
-  nearAtEveryListener,
-  votesGoHome,
+  defaultReadMode,
+  votersMoveHome,
   deadHome,
   onceAcross,
   relayLost,
   timeouts,
   oneLink,
-  heardByOthers,
-  apart,
+  indirectlyReachable,
+  isolated,
   stale,
   returned,
 ];

@@ -8,22 +8,22 @@ import type { Stage } from "./stage.js";
 /** One more node than voters: it replaces the one that leaves. */
 const knobs = { nodes: 4, voters: 3 } as const;
 const retryMs = 300;
-const askedMax = 100;
+const triesMax = 100;
 const forgottenMs = 3000;
 
 /** Drains and removes a node, retrying until it has no primaries. */
 export function remove(stage: Stage, node: SimNode): void {
   const record = () => stage.cluster.control.newest.nodes.get(node.id);
   stage.drain(node);
-  for (let asked = 0; record()?.state !== "GONE"; asked++) {
-    if (asked > askedMax) throw new Error(`${node.id} is not removed, but ${record()?.state}`);
+  for (let tries = 0; record()?.state !== "GONE"; tries++) {
+    if (tries > triesMax) throw new Error(`${node.id} is not removed, but ${record()?.state}`);
     stage.setNodeState(node, "GONE");
     stage.runFor(retryMs);
   }
 }
 
 /** Starts the node's process again and asserts that it becomes a member once more. */
-export function comeBack(stage: Stage, node: SimNode): void {
+export function rejoinEmpty(stage: Stage, node: SimNode): void {
   stage.eventually(`the end of ${node.id}'s process`, () => node.running === undefined);
   // Wait until the others have forgotten it.
   stage.runFor(forgottenMs);
@@ -40,7 +40,7 @@ const returns: Directed = {
   script(stage) {
     const node = stage.node(2);
     remove(stage, node);
-    comeBack(stage, node);
+    rejoinEmpty(stage, node);
   },
 };
 
@@ -57,8 +57,8 @@ const unreachable: Directed = {
     });
     remove(stage, node);
     stage.runFor(forgottenMs);
-    stage.mend([node], stage.others(node));
-    comeBack(stage, node);
+    stage.reconnect([node], stage.others(node));
+    rejoinEmpty(stage, node);
   },
 };
 

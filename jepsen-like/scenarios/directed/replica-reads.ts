@@ -12,12 +12,12 @@ import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";
 import {
   aboutShard,
-  answerText,
   call,
-  castOf,
   handTo,
+  pickRoles,
   setRequest,
   settle,
+  statusText,
   successor,
 } from "./parts.js";
 import type { Stage } from "./stage.js";
@@ -64,7 +64,7 @@ const age: Directed = {
   name: "bounded-read-age",
   rule: "§9 a bounded read respects its staleness bound on any replica",
   script(stage) {
-    const { shard, primary, backups } = castOf(stage);
+    const { shard, primary, backups } = pickRoles(stage);
     const [replica] = backups;
     const key = stage.keyIn(shard);
     const old = stage.set(key, { at: [primary] });
@@ -77,21 +77,21 @@ const age: Directed = {
   },
 };
 
-const asked: Directed = {
+const lateProof: Directed = {
   name: "bounded-read-asked-before",
   rule: "§9 staleness is measured from before the replica's request",
   script(stage) {
-    const { shard, primary, backups } = castOf(stage);
+    const { shard, primary, backups } = pickRoles(stage);
     const [replica] = backups;
     const key = stage.keyIn(shard);
     const old = stage.set(key, { at: [primary] });
     untilServedLocally(stage, replica, key);
-    const answers = stage.hold({ from: primary, to: replica, kind: "answer" });
-    stage.until("a response in flight", () => answers.held.length > 0);
+    const responses = stage.hold({ from: primary, to: replica, kind: "answer" });
+    stage.until("a response in flight", () => responses.held.length > 0);
     stage.drop({ from: primary, to: replica, replication: aboutShard(shard) });
     stage.set(key, { at: [primary] });
     stage.runFor(maxStalenessMs);
-    answers.flush();
+    responses.flush();
     requireNew(stage, replica, key, old);
   },
 };
@@ -100,7 +100,7 @@ const behind: Directed = {
   name: "bounded-read-behind",
   rule: "§13 a freshness proof applies only once the replica reaches the primary's position",
   script(stage) {
-    const { shard, primary, backups } = castOf(stage);
+    const { shard, primary, backups } = pickRoles(stage);
     const [replica] = backups;
     const key = stage.keyIn(shard);
     const old = stage.set(key, { at: [primary] });
@@ -116,7 +116,7 @@ const asleep: Directed = {
   name: "bounded-read-asleep",
   rule: "§13 staleness is measured on both the monotonic and the wall clock",
   script(stage) {
-    const { shard, primary, backups } = castOf(stage);
+    const { shard, primary, backups } = pickRoles(stage);
     const [replica] = backups;
     const key = stage.keyIn(shard);
     const old = stage.set(key, { at: [primary] });
@@ -135,7 +135,7 @@ const leftBehind: Directed = {
   name: "bounded-read-left-behind",
   rule: "§13 a former primary reports that it no longer serves the shard",
   script(stage) {
-    const { shard, leader, primary, backups } = castOf(stage);
+    const { shard, leader, primary, backups } = pickRoles(stage);
     const [replica] = backups;
     const key = stage.keyIn(shard);
     const old = stage.set(key, { at: [primary] });
@@ -149,11 +149,11 @@ const leftBehind: Directed = {
   },
 };
 
-const ownPast: Directed = {
+const readYourWrites: Directed = {
   name: "copy-read-own-write",
   rule: "§13 replica reads preserve read-your-writes consistency",
   script(stage) {
-    const { shard, primary, backups } = castOf(stage);
+    const { shard, primary, backups } = pickRoles(stage);
     const [replica] = backups;
     const key = stage.keyIn(shard, "bare");
     writeUnreplicated(stage, primary, key, "first");
@@ -207,7 +207,7 @@ const ownWrites: Directed = {
   name: "session-read-own-write",
   rule: "§9 a replica behind a session's token does not serve the read",
   script(stage) {
-    const { shard, primary, backups } = castOf(stage);
+    const { shard, primary, backups } = pickRoles(stage);
     const [replica] = backups;
     const key = stage.keyIn(shard, "bare");
     writeUnreplicated(stage, primary, key, "first");
@@ -223,7 +223,7 @@ const lost: Directed = {
   name: "session-write-lost",
   rule: "§9 a session whose write a failover lost gets an error",
   script(stage) {
-    const { shard, primary } = castOf(stage);
+    const { shard, primary } = pickRoles(stage);
     const key = stage.keyIn(shard, "bare");
     writeUnreplicated(stage, primary, key, "first");
     settle(stage);
@@ -231,8 +231,8 @@ const lost: Directed = {
     const seen = writeUnreplicated(stage, primary, key, "second");
     stage.kill(primary);
     const next = successor(stage, shard, primary);
-    const answer = answerText(call(stage, next, sessionGet(key, seen)));
-    stage.demand(answer === "WRITE_LOST", "I18", `a lost write is reported as ${answer}`);
+    const status = statusText(call(stage, next, sessionGet(key, seen)));
+    stage.demand(status === "WRITE_LOST", "I18", `a lost write is reported as ${status}`);
   },
 };
 
@@ -240,7 +240,7 @@ const wroteSince: Directed = {
   name: "session-write-after-lost",
   rule: "§9 a lost write is reported even if the session has written since",
   script(stage) {
-    const { shard, primary } = castOf(stage);
+    const { shard, primary } = pickRoles(stage);
     const [key, other] = [stage.keyIn(shard, "bare"), stage.keyIn(shard, "other")];
     const { slots } = stage.shard(shard);
     const token = new SessionToken();
@@ -250,8 +250,8 @@ const wroteSince: Directed = {
     stage.kill(primary);
     const next = successor(stage, shard, primary);
     token.note(slots, writeUnreplicated(stage, next, other, "there"));
-    const answer = answerText(call(stage, next, sessionGet(key, ...token.all(slotOf(utf8(key))))));
-    stage.demand(answer === "WRITE_LOST", "I18", `a lost write is reported as ${answer}`);
+    const status = statusText(call(stage, next, sessionGet(key, ...token.all(slotOf(utf8(key))))));
+    stage.demand(status === "WRITE_LOST", "I18", `a lost write is reported as ${status}`);
   },
 };
 
@@ -259,25 +259,25 @@ const notYetLost: Directed = {
   name: "session-lost-by-deposed",
   rule: "§9 only a primary with a lease may report that a write is lost",
   script(stage) {
-    const { shard, primary } = castOf(stage);
+    const { shard, primary } = pickRoles(stage);
     const key = stage.keyIn(shard, "bare");
     settle(stage);
     stage.cut([primary], stage.others(primary));
     const next = successor(stage, shard, primary);
     const seen = writeUnreplicated(stage, next, key, "there");
-    const answer = answerText(call(stage, primary, sessionGet(key, seen)));
-    stage.demand(answer !== "WRITE_LOST", "I18", "a deposed primary reported a lost write");
+    const status = statusText(call(stage, primary, sessionGet(key, seen)));
+    stage.demand(status !== "WRITE_LOST", "I18", "a deposed primary reported a lost write");
   },
 };
 
 export const replicaReadScenarios: readonly Directed[] = [
   age,
-  asked,
+  lateProof,
   behind,
   asleep,
   leftBehind,
   deposed,
-  ownPast,
+  readYourWrites,
   ownWrites,
   lost,
   wroteSince,

@@ -4,7 +4,7 @@
 import { settingsForLease } from "../../../src/model/settings.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";
-import { aboutShard, castOf, comes, isInSync, recordsOf, successor } from "./parts.js";
+import { aboutShard, isInSync, pickRoles, recordsOf, successor, waitFor } from "./parts.js";
 import type { Stage } from "./stage.js";
 
 /** Two replicas of every shard: a primary and one backup. */
@@ -20,7 +20,7 @@ function removeFromInSync(stage: Stage, shard: number, primary: SimNode, backup:
 
 /** The primary dies the moment its backup joins the set; everything it acked must be there. */
 function dieOnceInSync(stage: Stage, shard: number, primary: SimNode, backup: SimNode): void {
-  if (!comes(stage, () => isInSync(stage, shard, backup), 1000)) return;
+  if (!waitFor(stage, () => isInSync(stage, shard, backup), 1000)) return;
   stage.kill(primary);
   successor(stage, shard, primary);
 }
@@ -30,7 +30,7 @@ const unresolved: Directed = {
   rule: "§5 while an addition is unresolved, an ack needs the replica to be added",
   knobs: twoReplicas,
   script(stage) {
-    const { shard, primary, leader, backups } = castOf(stage);
+    const { shard, primary, leader, backups } = pickRoles(stage);
     const [backup] = backups;
     const rule = removeFromInSync(stage, shard, primary, backup);
     const proposals = stage.hold({ from: primary, to: leader, kind: "call" });
@@ -49,7 +49,7 @@ const unresolved: Directed = {
 };
 
 /** A returning replica gets the frames of records one by one, each with one write. */
-function comeBack(stage: Stage, shard: number, primary: SimNode, backup: SimNode) {
+function beginCatchUp(stage: Stage, shard: number, primary: SimNode, backup: SimNode) {
   const rule = removeFromInSync(stage, shard, primary, backup);
   const frames = stage.hold({ from: primary, to: backup, replication: recordsOf(shard) });
   rule.discard();
@@ -65,9 +65,9 @@ const behind: Directed = {
   rule: "§5 a candidate is proposed once it has acked all earlier records",
   knobs: twoReplicas,
   script(stage) {
-    const { shard, primary, backups } = castOf(stage);
+    const { shard, primary, backups } = pickRoles(stage);
     const [backup] = backups;
-    comeBack(stage, shard, primary, backup).flush(1);
+    beginCatchUp(stage, shard, primary, backup).flush(1);
     dieOnceInSync(stage, shard, primary, backup);
   },
 };
@@ -77,9 +77,9 @@ const gap: Directed = {
   rule: "§5 acks wait for a candidate before it is proposed",
   knobs: twoReplicas,
   script(stage) {
-    const { shard, primary, backups } = castOf(stage);
+    const { shard, primary, backups } = pickRoles(stage);
     const [backup] = backups;
-    const frames = comeBack(stage, shard, primary, backup);
+    const frames = beginCatchUp(stage, shard, primary, backup);
     frames.flush(1);
     stage.runFor(30);
     const set = { f: "set", value: stage.value() } as const;
@@ -95,7 +95,7 @@ const late: Directed = {
   rule: "§1 a late proposal of an older configVersion changes nothing",
   knobs: twoReplicas,
   script(stage) {
-    const { shard, primary, leader, backups } = castOf(stage);
+    const { shard, primary, leader, backups } = pickRoles(stage);
     const [backup] = backups;
     const rule = removeFromInSync(stage, shard, primary, backup);
     const proposals = stage.hold({ from: primary, to: leader, kind: "call" });
@@ -115,25 +115,25 @@ const restarted: Directed = {
   name: "replication-restarted-empty",
   rule: "§2 a restarted process is a new incarnation, so its old replica is no longer in sync",
   script(stage) {
-    const { shard, primary } = castOf(stage);
+    const { shard, primary } = pickRoles(stage);
     const key = stage.keyIn(shard);
     const value = stage.set(key);
     stage.kill(primary);
     stage.runFor(50);
     primary.boot();
     stage.runFor(1500);
-    const answer = stage.get(key);
-    stage.demand(answer === value, "I10", `${key} is ${answer} after its primary restarted`);
+    const actual = stage.get(key);
+    stage.demand(actual === value, "I10", `${key} is ${actual} after its primary restarted`);
   },
 };
 
 /** The primary receives only the leader's identity. It can still send, so its proposals commit. */
-const deaf: Directed = {
+const sendOnly: Directed = {
   name: "replication-deaf-shrink",
   rule: "§5 only a primary with a confirmed lease removes a replica",
   knobs: twoReplicas,
   script(stage) {
-    const { shard, primary } = castOf(stage);
+    const { shard, primary } = pickRoles(stage);
     const key = stage.keyIn(shard);
     const value = stage.set(key);
     for (const kind of ["lease", "replication", "answer"] as const) {
@@ -142,8 +142,8 @@ const deaf: Directed = {
     stage.drop({ to: primary, raft: ({ kind }) => kind === "append" || kind === "snapshotChunk" });
     const served = () => stage.others(primary).some((node) => stage.serves(node, shard));
     stage.eventually("a failover", served, 2 * stage.fullLeaseMs + 500);
-    const answer = stage.get(key, { at: stage.others(primary) });
-    stage.demand(answer === value, "I10", `${key} is ${answer} after a one-way partition`);
+    const actual = stage.get(key, { at: stage.others(primary) });
+    stage.demand(actual === value, "I10", `${key} is ${actual} after a one-way partition`);
   },
 };
 
@@ -153,5 +153,5 @@ export const inSyncScenarios: readonly Directed[] = [
   gap,
   late,
   restarted,
-  deaf,
+  sendOnly,
 ];

@@ -5,15 +5,15 @@ import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";
 import {
   aboutShard,
-  type Cast,
-  castOf,
-  castWithoutLeader,
-  comeBack,
-  comes,
   depose,
+  pickRoles,
   recordsOf,
+  rejoin,
+  rolesOffLeader,
+  type ShardRoles,
   send,
   successor,
+  waitFor,
 } from "./parts.js";
 import type { Stage } from "./stage.js";
 
@@ -24,13 +24,13 @@ const lostSuffix: Directed = {
   name: "replication-lost-suffix",
   rule: "§6.5 a deposed primary rolls back exactly its unreplicated records",
   script(stage) {
-    const cast = castOf(stage);
+    const cast = pickRoles(stage);
     const { shard, primary } = cast;
     const key = stage.keyIn(shard);
     const tagged = stage.keyIn(shard, "tagged");
     stage.set(key);
     const red = { f: "set", value: "red:1" } as const;
-    stage.ask({ namespace: "tagged", key: tagged, action: red, tags: ["red"] });
+    stage.perform({ namespace: "tagged", key: tagged, action: red, tags: ["red"] });
     const next = depose(stage, cast, () => {
       const action = { f: "set", value: stage.value() } as const;
       stage.begin({ key, action, at: [primary], identified: false });
@@ -38,9 +38,9 @@ const lostSuffix: Directed = {
       send(stage, primary, { kind: "invalidate", ...what }, 300);
     });
     stage.set(stage.keyIn(shard, "next"), { at: [next] });
-    comeBack(stage, cast, next);
+    rejoin(stage, cast, next);
     stage.get(key);
-    stage.cluster.checkWhole();
+    stage.cluster.checkCluster();
   },
 };
 
@@ -48,7 +48,7 @@ const lostOverwrite: Directed = {
   name: "replication-lost-overwrite",
   rule: "§6.6 keys that were overwritten only at a deposed primary are invalidated and counted",
   script(stage) {
-    const cast = castOf(stage);
+    const cast = pickRoles(stage);
     const { shard, primary } = cast;
     const loose = { namespace: "loose", key: stage.keyIn(shard) };
     stage.set(loose.key, loose);
@@ -56,11 +56,11 @@ const lostOverwrite: Directed = {
     const next = depose(stage, cast, () => {
       stage.set(loose.key, { ...loose, at: [primary] });
     });
-    comeBack(stage, cast, next);
+    rejoin(stage, cast, next);
     const value = stage.get(loose.key, loose);
     stage.demand(value === undefined, "I20", `${value} was overwritten by a lost write`);
     const loss = () => stage.cluster.control.newest.losses.find((one) => one.shard === shard);
-    const isCounted = comes(stage, () => loss()?.lostCount !== "unknown", 3000);
+    const isCounted = waitFor(stage, () => loss()?.lostCount !== "unknown", 3000);
     const count = loss()?.lostCount;
     stage.demand(isCounted && count === 1, "I20", `one key was lost, ${count} are recorded`);
   },
@@ -70,7 +70,7 @@ const lostOverwrite: Directed = {
  * A primary dies whose last write reached only one of two replicas, and the other one takes over.
  * Returns that one, and the replica that now has extra records.
  */
-function promoteTheShorter(stage: Stage, { shard, primary, backups }: Cast, act: () => void) {
+function promoteTheShorter(stage: Stage, { shard, primary, backups }: ShardRoles, act: () => void) {
   const [longer, shorter = longer] = backups;
   stage.drop({ from: primary, to: shorter, replication: recordsOf(shard) });
   act();
@@ -132,14 +132,14 @@ const horizon: Directed = {
     stage.runFor(60);
     stream.discard();
     stage.runFor(1500);
-    stage.cluster.checkWhole();
+    stage.cluster.checkCluster();
     stage.get(key);
   },
 };
 
 /** A key is replicated, then overwritten on one replica only. The lagging replica is promoted. */
 function diverged(stage: Stage) {
-  const cast = castWithoutLeader(stage);
+  const cast = rolesOffLeader(stage);
   const { shard, primary } = cast;
   const key = stage.keyIn(shard);
   stage.set(key);

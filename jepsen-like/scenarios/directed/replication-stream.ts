@@ -4,8 +4,8 @@
 import { after } from "../../../src/base/time.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";
-import { aboutShard, castOf, recordsOf, setRequest } from "./parts.js";
-import type { Asked, Stage } from "./stage.js";
+import { aboutShard, pickRoles, recordsOf, setRequest } from "./parts.js";
+import type { PendingOperation, Stage } from "./stage.js";
 
 /** Every node is primary for two shards. */
 const knobs = { shards: 6 };
@@ -19,12 +19,17 @@ type Pair = {
 };
 
 function pairOf(stage: Stage): Pair {
-  const { shard, primary, backups } = castOf(stage);
+  const { shard, primary, backups } = pickRoles(stage);
   const { id } = stage.shardWhere((one) => one.id !== shard && one.primary?.node === primary.id);
   return { primary, backup: backups[0], shard, beside: id };
 }
 
-function beginSet(stage: Stage, { primary }: Pair, shard: number, namespace = "strict"): Asked {
+function beginSet(
+  stage: Stage,
+  { primary }: Pair,
+  shard: number,
+  namespace = "strict",
+): PendingOperation {
   const action = { f: "set", value: stage.value() } as const;
   return stage.begin({ namespace, key: stage.keyIn(shard), action, at: [primary] });
 }
@@ -67,7 +72,7 @@ const lostFrame: Directed = {
   },
 };
 
-const lateAnswer: Directed = {
+const lateAck: Directed = {
   name: "stream-late-answer",
   rule: "§5 stream: an ack covers only its own frames, not later ones",
   knobs,
@@ -113,4 +118,4 @@ const exception: Directed = {
   },
 };
 
-export const streamScenarios: readonly Directed[] = [lostFrame, lateAnswer, exception];
+export const streamScenarios: readonly Directed[] = [lostFrame, lateAck, exception];

@@ -5,16 +5,16 @@
 import type { Directed } from "./directed.js";
 import {
   aboutShard,
-  answerText,
-  type Cast,
   call,
-  castOf,
-  castWithoutLeader,
   getRequest,
   identityOf,
+  pickRoles,
   recordsOf,
+  rolesOffLeader,
+  type ShardRoles,
   send,
   setRequest,
+  statusText,
   successor,
 } from "./parts.js";
 import type { Stage } from "./stage.js";
@@ -23,7 +23,7 @@ import type { Stage } from "./stage.js";
 const minInSyncNamespace = "three";
 
 /** The primary's records reach no replica; then it dies, and one of the replicas takes over. */
-function loseSuffix(stage: Stage, { shard, primary }: Cast, act: () => void): void {
+function loseSuffix(stage: Stage, { shard, primary }: ShardRoles, act: () => void): void {
   const rules = stage
     .others(primary)
     .map((to) => stage.drop({ from: primary, to, replication: recordsOf(shard) }));
@@ -38,7 +38,7 @@ const write: Directed = {
   name: "replication-unacked-write",
   rule: "§5 an in-sync write, a read of it and its retry wait for every in-sync replica",
   script(stage) {
-    const { shard, primary, backups } = castOf(stage);
+    const { shard, primary, backups } = pickRoles(stage);
     const key = stage.keyIn(shard);
     const late = stage.hold({ from: primary, to: backups[0], replication: recordsOf(shard) });
     stage.begin({ key, action: { f: "set", value: stage.value() }, at: [primary] });
@@ -58,7 +58,7 @@ const remove: Directed = {
   name: "replication-unacked-delete",
   rule: "§5 a delete, and the resulting miss, wait for every in-sync replica",
   script(stage) {
-    const cast = castOf(stage);
+    const cast = pickRoles(stage);
     const { shard, primary } = cast;
     const key = stage.keyIn(shard);
     stage.set(key);
@@ -75,7 +75,7 @@ const add: Directed = {
   name: "replication-unacked-add",
   rule: "§5 a failed condition's reply waits for the record behind it",
   script(stage) {
-    const cast = castOf(stage);
+    const cast = pickRoles(stage);
     const { shard, primary } = cast;
     const key = stage.keyIn(shard);
     loseSuffix(stage, cast, () => {
@@ -92,16 +92,16 @@ const invalidation: Directed = {
   name: "replication-unacked-invalidation",
   rule: "§5 an invalidation waits for every in-sync replica",
   script(stage) {
-    const cast = castOf(stage);
+    const cast = pickRoles(stage);
     const { shard, primary } = cast;
     const key = stage.keyIn(shard);
     const red = { namespace: "tagged", key, tags: ["red"] };
-    stage.ask({ ...red, action: { f: "set", value: "red:1" } });
+    stage.perform({ ...red, action: { f: "set", value: "red:1" } });
     loseSuffix(stage, cast, () => {
       const action = { f: "invalidate", tag: "red" } as const;
       stage.begin({ namespace: "tagged", key: "", action, at: [primary] });
     });
-    stage.ask({ ...red, action: { f: "get" } });
+    stage.perform({ ...red, action: { f: "get" } });
   },
 };
 
@@ -109,7 +109,7 @@ const minInSync: Directed = {
   name: "replication-min-in-sync",
   rule: "§5 min_in_sync counts before a write is applied and when it is acked",
   script(stage) {
-    const { shard, primary, backups } = castOf(stage);
+    const { shard, primary, backups } = pickRoles(stage);
     const config = { write_concern: "insync", min_in_sync: "3", max_bytes: "16mb" };
     stage.admin(stage.leader(), "a namespace", (admin, options, done) => {
       admin.createNamespace({ name: minInSyncNamespace, config }, options, done);
@@ -118,17 +118,17 @@ const minInSync: Directed = {
     const key = stage.keyIn(shard);
     const request = setRequest(key, "x", { namespace: minInSyncNamespace });
     const first = call(stage, primary, request);
-    stage.assume(answerText(first) === "STORED", `a write with all replicas: ${answerText(first)}`);
+    stage.assume(statusText(first) === "STORED", `a write with all replicas: ${statusText(first)}`);
     stage.drop({ from: primary, to: backups[0], replication: aboutShard(shard) });
     const second = call(stage, primary, request);
     stage.demand(
-      answerText(second) === "INDETERMINATE",
+      statusText(second) === "INDETERMINATE",
       "I11",
-      `a copy left, got ${answerText(second)}`,
+      `a copy left, got ${statusText(second)}`,
     );
     const third = call(stage, primary, request);
-    const isRefused = answerText(third) === "NOT_ENOUGH_REPLICAS";
-    stage.demand(isRefused, "I11", `too few replicas, got ${answerText(third)}`);
+    const isRefused = statusText(third) === "NOT_ENOUGH_REPLICAS";
+    stage.demand(isRefused, "I11", `too few replicas, got ${statusText(third)}`);
   },
 };
 
@@ -137,7 +137,7 @@ const inherited: Directed = {
   rule: "§5 a new primary reveals nothing inherited before every in-sync replica acked its EPOCH",
   knobs: { nodes: 4, voters: 1, shards: 8 },
   script(stage) {
-    const { shard, primary, backups } = castWithoutLeader(stage);
+    const { shard, primary, backups } = rolesOffLeader(stage);
     const [behind, ahead = behind] = backups;
     const key = stage.keyIn(shard);
     stage.drop({ from: primary, to: behind, replication: recordsOf(shard) });

@@ -7,7 +7,7 @@ import { thisRelease } from "../../world/sim/sim-network.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";
 import { start } from "./long-steps.js";
-import { castOf, recordsOf, settle } from "./parts.js";
+import { pickRoles, recordsOf, settle } from "./parts.js";
 import type { Stage } from "./stage.js";
 import { pairIn, run, step } from "./steps.js";
 import type { Rule } from "./wire.js";
@@ -28,7 +28,7 @@ type Fault = {
 
 /** Pops jobs through another node during a fault. Returns the number of forwards. */
 function popDuring(stage: Stage, path: (typeof paths)[number], fault: Fault): number {
-  const { shard, primary } = castOf(stage);
+  const { shard, primary } = pickRoles(stage);
   const [key] = pairIn(stage, shard);
   const proxy = stage.others(primary).find((node) => node !== stage.leader()) ?? primary;
   const jobs = Array.from({ length: jobCount }, (_, at) => `job${at}`.padEnd(fault.jobBytes, "x"));
@@ -158,7 +158,7 @@ const replyHeld: Directed = {
   name: "forward-resent-while-replicating",
   rule: "§16 a retry gets a large result that is still waiting for replicas",
   script(stage) {
-    const { shard, primary } = castOf(stage);
+    const { shard, primary } = pickRoles(stage);
     const [key] = pairIn(stage, shard);
     const [proxy = primary] = stage.others(primary);
     const job = "x".repeat(large);
@@ -178,7 +178,7 @@ const stillBlocked: Directed = {
   name: "forward-resent-while-blocked",
   rule: "§16 resent blocking pops keep their places, and delay no other request",
   script(stage) {
-    const { shard, primary } = castOf(stage);
+    const { shard, primary } = pickRoles(stage);
     const [key] = pairIn(stage, shard);
     const [proxy = primary] = stage.others(primary);
     const popped = start(stage, proxy, [blockingPop(key)]);
@@ -201,7 +201,7 @@ const silentNode: Directed = {
   rule: "§16 a blocked pop consumes nothing once its node has been silent for a lease",
   script(stage) {
     stage.runFor(15_000);
-    const { shard, primary } = castOf(stage);
+    const { shard, primary } = pickRoles(stage);
     const [key] = pairIn(stage, shard);
     const [proxy = primary] = stage.others(primary, stage.leader());
     const popped = start(stage, proxy, [blockingPop(key)]);

@@ -2,7 +2,7 @@
 // once, with outdated files, and after the database has changed.
 
 import type { Directed } from "./directed.js";
-import { castShard, displace, moveTo, untilGranted, untilReplaced } from "./lease-steps.js";
+import { displace, moveTo, pickShard, untilGranted, untilReplaced } from "./lease-steps.js";
 import type { Stage } from "./stage.js";
 
 /** Stops all nodes at once, as in a cluster shutdown. */
@@ -23,8 +23,8 @@ const wholeCluster: Directed = {
     stage.cluster.bootAll();
     stage.eventually("all shards", () => shards.every(({ id }) => isServed(stage, id)));
     for (const [id, value] of values.entries()) {
-      const answer = stage.get(stage.keyIn(id));
-      stage.demand(answer === value, "I10", `shard ${id} has ${answer} instead of ${value}`);
+      const actual = stage.get(stage.keyIn(id));
+      stage.demand(actual === value, "I10", `shard ${id} has ${actual} instead of ${value}`);
     }
     const { losses } = stage.cluster.control.newest;
     stage.demand(losses.length === lossesBefore, "I20", "a loss is recorded where nothing is lost");
@@ -92,15 +92,15 @@ const longestTail: Directed = {
     const backups = stage.drop({ from: primary, replication: () => true });
     const value = stage.value();
     const key = stage.keyIn(id);
-    stage.ask({ key, namespace: "loose", action: { f: "set", value }, at: [primary] });
+    stage.perform({ key, namespace: "loose", action: { f: "set", value }, at: [primary] });
     stopAll(stage);
     backups.discard();
     primary.disk.partMsMax = 500;
     stage.cluster.bootAll();
     stage.eventually("the shard", () => isServed(stage, id));
     stage.assume(others.length > 0, "there are others");
-    const answer = stage.get(key, { namespace: "loose" });
-    stage.demand(answer === value, "I10", `${answer} instead of the last write`);
+    const actual = stage.get(key, { namespace: "loose" });
+    stage.demand(actual === value, "I10", `${actual} instead of the last write`);
   },
 };
 
@@ -116,8 +116,8 @@ const longOutage: Directed = {
     stage.runFor(61_000);
     stage.cluster.bootAll();
     stage.eventually("the shard", () => isServed(stage, 0));
-    const answer = stage.get(key, { namespace });
-    stage.demand(answer === undefined, "I23", "a value is trusted after an outage");
+    const actual = stage.get(key, { namespace });
+    stage.demand(actual === undefined, "I23", "a value is trusted after an outage");
   },
 };
 
@@ -139,7 +139,7 @@ const damagedFiles: Directed = {
 };
 
 /** The disks hang. */
-const silentDisks: Directed = {
+const hungDisks: Directed = {
   name: "restart-with-silent-disks",
   rule: "§12 the wait for loading checkpoints is bounded",
   script(stage) {
@@ -161,7 +161,7 @@ const lostTail: Directed = {
     const primary = stage.primary(id);
     const dropped = stage.drop({ from: primary, replication: () => true });
     const write = { f: "set", value: stage.value() } as const;
-    stage.ask({ key: stage.keyIn(id), namespace: "loose", action: write, at: [primary] });
+    stage.perform({ key: stage.keyIn(id), namespace: "loose", action: write, at: [primary] });
     stopAll(stage);
     dropped.discard();
     primary.disk.partMsMax = 500;
@@ -186,7 +186,7 @@ const slowSeal: Directed = {
     stage.runFor(20);
     moveTo(stage, id, rest[0] ?? primary);
     const key = stage.keyIn(id);
-    stage.ask({ key, action: { f: "set", value: stage.value() } });
+    stage.perform({ key, action: { f: "set", value: stage.value() } });
     stage.until("its exit", () => sealing.running === undefined);
     sealing.boot();
     stage.eventually("the shard", () => isServed(stage, id));
@@ -227,10 +227,10 @@ const lateRegistration: Directed = {
     const again = stage.hold({ from: node, kind: "call" });
     late.flush();
     stage.until("the late registration", () => incarnation() !== own);
-    stage.mend([node], stage.others(node));
+    stage.reconnect([node], stage.others(node));
     stage.runFor(500);
     again.release();
-    stage.eventually("all replicas in sync", () => stage.isWhole());
+    stage.eventually("all replicas in sync", () => stage.isHealthy());
     node.disk.partMsMax = 3;
   },
 };
@@ -240,7 +240,7 @@ const waitingSuccessor: Directed = {
   name: "restart-while-waiting",
   rule: "§6.4 a restarted successor does not shorten the wait for its predecessors' leases",
   script(stage) {
-    const { shard, primary } = castShard(stage);
+    const { shard, primary } = pickShard(stage);
     untilGranted(stage, primary);
     displace(stage, primary);
     const successor = untilReplaced(stage, shard, primary);
@@ -268,7 +268,7 @@ const stoppedWhileSealing: Directed = {
     stage.until("its exit", () => node.running === undefined);
     node.boot();
     stage.runFor(2 * stage.fullLeaseMs);
-    stage.eventually("all replicas in sync", () => stage.isWhole());
+    stage.eventually("all replicas in sync", () => stage.isHealthy());
   },
 };
 
@@ -280,7 +280,7 @@ export const restartScenarios: readonly Directed[] = [
   longOutage,
   damagedFiles,
   lostTail,
-  silentDisks,
+  hungDisks,
   slowSeal,
   lateRegistration,
   waitingSuccessor,

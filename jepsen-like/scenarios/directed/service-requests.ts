@@ -11,14 +11,14 @@ import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";
 import {
   aboutShard,
-  answerText,
   call,
-  castOf,
   getRequest,
   identityOf,
+  pickRoles,
   send,
   setRequest,
   settle,
+  statusText,
   successor,
 } from "./parts.js";
 import type { Stage } from "./stage.js";
@@ -39,7 +39,7 @@ const retryAfterFailover: Directed = {
   name: "service-retry-after-failover",
   rule: "§5 a request's outcome is in its record, so that a retry finds it after a failover",
   script(stage) {
-    const { shard, primary } = castOf(stage);
+    const { shard, primary } = pickRoles(stage);
     const request: IncrementRequest = {
       kind: "increment",
       namespace: "count",
@@ -63,7 +63,7 @@ const plainSetDeposed: Directed = {
   name: "service-plain-set-deposed",
   rule: "§5 a set without an identity is never retried by the node that received it",
   script(stage) {
-    const { shard, primary } = castOf(stage);
+    const { shard, primary } = pickRoles(stage);
     const key = stage.keyIn(shard, "bare");
     settle(stage);
     const rules = [stage.hold({ to: primary, replication: aboutShard(shard, "ack") })];
@@ -91,7 +91,7 @@ const forwardRepeated: Directed = {
   name: "service-forward-repeated",
   rule: "§5 a forwarder assigns an identity to requests that it may retry",
   script(stage) {
-    const { shard, primary, leader, backups } = castOf(stage);
+    const { shard, primary, leader, backups } = pickRoles(stage);
     const key = stage.keyIn(shard);
     const answers = stage.drop({ from: primary, to: leader, kind: "answer" });
     const action = { f: "increment", delta: 5 } as const;
@@ -102,7 +102,7 @@ const forwardRepeated: Directed = {
     successor(stage, shard, primary);
     stage.runFor(100);
     answers.discard();
-    stage.ask({ ...count, action: { f: "get" } });
+    stage.perform({ ...count, action: { f: "get" } });
   },
 };
 
@@ -110,7 +110,7 @@ const forwardPair: Directed = {
   name: "service-forward-pair",
   rule: "§5 a retried forward gets its result, whatever else was forwarded meanwhile",
   script(stage) {
-    const { shard, primary, leader, backups } = castOf(stage);
+    const { shard, primary, leader, backups } = pickRoles(stage);
     const first = setRequest(stage.keyIn(shard, "bare-a"), "x");
     const second = setRequest(stage.keyIn(shard, "bare-b"), "x");
     const answers = stage.drop({ from: primary, to: leader, kind: "answer" });
@@ -122,9 +122,9 @@ const forwardPair: Directed = {
     successor(stage, shard, primary);
     stage.until("a response", () => open.answer !== undefined);
     stage.demand(
-      answerText(open.answer) === "STORED",
+      statusText(open.answer) === "STORED",
       "I16",
-      `a repeated set: ${answerText(open.answer)}`,
+      `a repeated set: ${statusText(open.answer)}`,
     );
   },
 };
@@ -133,7 +133,7 @@ const lateDuplicate: Directed = {
   name: "service-late-duplicate",
   rule: "§5 a late duplicate of what its client has acknowledged is refused, never applied",
   script(stage) {
-    const { shard, primary, leader } = castOf(stage);
+    const { shard, primary, leader } = pickRoles(stage);
     const key = stage.keyIn(shard, "bare");
     const once = setRequest(key, "once", { identity: identityOf("c", 1) });
     const late = stage.hold({ from: leader, to: primary, kind: "call" });
@@ -152,7 +152,7 @@ const lateAdd: Directed = {
   name: "service-late-add",
   rule: "§5 the result of a no-op is stored, so a late duplicate has no effect either",
   script(stage) {
-    const { shard, primary, leader } = castOf(stage);
+    const { shard, primary, leader } = pickRoles(stage);
     const key = stage.keyIn(shard, "bare");
     const condition = { kind: "if-absent" } as const;
     const add = setRequest(key, "added", { condition, identity: identityOf("c", 1) });
@@ -160,7 +160,7 @@ const lateAdd: Directed = {
     const late = stage.hold({ from: leader, to: primary, kind: "call" });
     send(stage, leader, { kind: "data", request: add, epoch: 0 });
     stage.until("a forward", () => late.held.length > 0);
-    const first = answerText(call(stage, primary, add));
+    const first = statusText(call(stage, primary, add));
     stage.assume(first === "CONDITION_NOT_MET", `an add of an existing key got ${first}`);
     call(stage, primary, { kind: "delete", namespace: "strict", key: utf8(key) });
     late.release();
@@ -187,7 +187,7 @@ const expiredSession: Directed = {
     stage.demand(
       value === "then",
       "I16",
-      `${key} is ${value}: a late retry got ${answerText(answer)}`,
+      `${key} is ${value}: a late retry got ${statusText(answer)}`,
     );
   },
 };
@@ -196,7 +196,7 @@ const heldAcrossEpochs: Directed = {
   name: "service-held-across-epochs",
   rule: "§11 waiting callers get an error when the epoch ends, even if the primary stays",
   script(stage) {
-    const { shard, primary, leader, backups } = castOf(stage);
+    const { shard, primary, leader, backups } = pickRoles(stage);
     const [behind] = backups;
     const { epoch } = stage.shard(shard);
     stage.drop({ from: primary, to: behind, replication: aboutShard(shard) });
@@ -218,7 +218,7 @@ const epochs: Directed = {
   name: "service-epochs",
   rule: "§1 a request routed by another epoch than the node knows is not served under it",
   script(stage) {
-    const { shard, primary, leader, backups } = castOf(stage);
+    const { shard, primary, leader, backups } = pickRoles(stage);
     const [successor] = backups;
     const key = stage.keyIn(shard);
     stage.set(key);
@@ -257,7 +257,7 @@ const forwardUnanswered: Directed = {
   script(stage) {
     // A handover to balance the primaries would end the wait before its deadline.
     stage.runFor(15_000);
-    const { shard, primary, leader } = castOf(stage);
+    const { shard, primary, leader } = pickRoles(stage);
     for (const action of ["hold", "drop"] as const) {
       const key = stage.keyIn(shard, `bare-${action}`);
       const answers = stage[action]({ from: primary, to: leader, kind: "answer" });
@@ -265,7 +265,7 @@ const forwardUnanswered: Directed = {
       answers.discard();
       const value = valueAt(stage, primary, key);
       const isWrong = value === "x" && isRefused(answer);
-      stage.demand(!isWrong, "I16", `a set that took effect got ${answerText(answer)}`);
+      stage.demand(!isWrong, "I16", `a set that took effect got ${statusText(answer)}`);
     }
   },
 };
@@ -274,7 +274,7 @@ const writeUnacknowledged: Directed = {
   name: "service-write-unacknowledged",
   rule: "§5 a write whose deadline passes unacknowledged may have taken effect",
   script(stage) {
-    const { shard, primary } = castOf(stage);
+    const { shard, primary } = pickRoles(stage);
     const key = stage.keyIn(shard, "bare");
     const acks = stage.hold({ to: primary, replication: aboutShard(shard, "ack") });
     const answer = setPastDeadline(stage, primary, key);
@@ -282,7 +282,7 @@ const writeUnacknowledged: Directed = {
     stage.runFor(50);
     const value = valueAt(stage, primary, key);
     const isWrong = value === "x" && isRefused(answer);
-    stage.demand(!isWrong, "I16", `a set that took effect got ${answerText(answer)}`);
+    stage.demand(!isWrong, "I16", `a set that took effect got ${statusText(answer)}`);
   },
 };
 

@@ -10,7 +10,7 @@ import type { ReceiptPart } from "../../../src/service/invalidation/receipt-part
 import type { SimNode } from "../../world/sim/sim-node.js";
 import { createDurable } from "./durable-parts.js";
 import { beginInvalidation } from "./fan-outs.js";
-import { answerText, call, getRequest, setRequest } from "./parts.js";
+import { call, getRequest, setRequest, statusText } from "./parts.js";
 import type { Stage } from "./stage.js";
 
 function nameWhere(prefix: string, fits: (name: string) => boolean): string {
@@ -84,7 +84,7 @@ export class SkipStage {
    */
   set(name: string, more: Partial<SetRequest> = {}): boolean {
     const request = setRequest(keyOf(name), name, { namespace, tags: [name], ...more });
-    return answerText(call(this.#stage, this.primary, request)) === "STORED";
+    return statusText(call(this.#stage, this.primary, request)) === "STORED";
   }
 
   store(name: string, more: Partial<SetRequest> = {}): void {
@@ -96,7 +96,7 @@ export class SkipStage {
     const request = getRequest(keyOf("absent"), replica ? "any" : "linearizable", namespace);
     const miss = call(this.#stage, replica ?? this.primary, request);
     const stamp = miss.kind === "reply" && miss.reply.kind === "get" ? miss.reply.loadStamp : 0;
-    this.#stage.assume(stamp > 0, `a miss, not ${answerText(miss)}`);
+    this.#stage.assume(stamp > 0, `a miss, not ${statusText(miss)}`);
     return stamp;
   }
 
@@ -107,7 +107,7 @@ export class SkipStage {
 
   demandGone(name: string): void {
     const request = getRequest(keyOf(name), "linearizable", namespace);
-    const status = answerText(call(this.#stage, this.primary, request));
+    const status = statusText(call(this.#stage, this.primary, request));
     this.#stage.demand(status === "MISS", "I23", `${name} is a ${status} after its invalidation`);
   }
 }

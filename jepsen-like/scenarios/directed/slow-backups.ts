@@ -4,7 +4,7 @@ import { settingsForLease } from "../../../src/model/settings.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";
 import { isStored } from "./durable-parts.js";
-import { type Asking, send, setRequest } from "./parts.js";
+import { type PendingCall, send, setRequest } from "./parts.js";
 import type { Stage } from "./stage.js";
 
 const knobs = { shards: 1, settings: { ...settingsForLease(1000), copies: 2 } };
@@ -20,7 +20,11 @@ function writeWithRetries(stage: Stage, to: SimNode): ReturnType<Stage["begin"]>
 }
 
 /** As Redis clients write: a rejection reaches the application. */
-function writeOnce(stage: Stage, to: SimNode, writeConcern: "async" | "insync" = "async"): Asking {
+function writeOnce(
+  stage: Stage,
+  to: SimNode,
+  writeConcern: "async" | "insync" = "async",
+): PendingCall {
   const request = setRequest(stage.value(), ".".repeat(valueBytes), { namespace, writeConcern });
   return send(stage, to, { kind: "data", request, epoch: 0 }, timeoutMs);
 }

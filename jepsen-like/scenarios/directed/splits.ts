@@ -11,17 +11,17 @@ import type { ClusterHotKeys, HotKeyReports } from "../../../src/service/admin/h
 import type { Directed } from "./directed.js";
 import {
   aboutShard,
-  answerText,
-  type Cast,
   call,
-  castOf,
   identityOf,
   isInSync,
+  pickRoles,
   recordsOf,
+  type ShardRoles,
   setRequest,
   settle,
+  statusText,
 } from "./parts.js";
-import type { Asked, Stage } from "./stage.js";
+import type { PendingOperation, Stage } from "./stage.js";
 import type { Rule } from "./wire.js";
 
 /** A key that goes to the new shard, one that stays, and their values. */
@@ -30,7 +30,7 @@ type Halves = {
   readonly lower: string;
   readonly values: readonly string[];
 };
-type SplitCast = Cast & Halves;
+type SplitCast = ShardRoles & Halves;
 
 const knobs = { nodes: 4, voters: 3, shards: 4 } as const;
 
@@ -46,30 +46,30 @@ export function keyOf({ slots }: Shard, half: "upper" | "lower", prefix = "half"
 }
 
 /** Writes a value into both halves. */
-function begin(stage: Stage, cast = castOf(stage)): SplitCast {
+function setUp(stage: Stage, cast = pickRoles(stage)): SplitCast {
   const shard = stage.shard(cast.shard);
   const [upper, lower] = [keyOf(shard, "upper"), keyOf(shard, "lower")];
   return { ...cast, upper, lower, values: [stage.set(upper), stage.set(lower)] };
 }
 
-function splitOf(stage: Stage, { shard }: Cast): SplitOperation | undefined {
+function splitOf(stage: Stage, { shard }: ShardRoles): SplitOperation | undefined {
   return splitsByShard(stage.cluster.control.newest.inProgress).get(shard as never);
 }
 
 /** Asserts that earlier acknowledged values exist, in whichever shard has them now. */
 function requireAll(stage: Stage, { upper, lower, values }: Halves): void {
   for (const [at, key] of [upper, lower].entries()) {
-    const answer = stage.get(key);
+    const actual = stage.get(key);
     stage.demand(
-      answer === values[at],
+      actual === values[at],
       "I10",
-      `${key} is ${answer} after a split, not ${values[at]}`,
+      `${key} is ${actual} after a split, not ${values[at]}`,
     );
   }
 }
 
 /** Asserts that the split was made and nothing is lost. */
-function done(stage: Stage, cast: SplitCast): void {
+function requireSplit(stage: Stage, cast: SplitCast): void {
   stage.eventually("two shards", () => stage.cluster.shardCount > knobs.shards);
   stage.eventually("an end of the split", () => splitOf(stage, cast) === undefined);
   requireAll(stage, cast);
@@ -82,7 +82,7 @@ type Phase = {
   readonly isReached: (stage: Stage, cast: SplitCast) => boolean;
 };
 
-const replicaAt = (stage: Stage, { shard, primary }: Cast) =>
+const replicaAt = (stage: Stage, { shard, primary }: ShardRoles) =>
   stage.running(primary).driver.shard(shard as never)?.replica;
 
 /** In order. */
@@ -112,9 +112,9 @@ const phases: readonly Phase[] = [
   },
 ];
 
-type Strike = { readonly name: string; readonly on: (stage: Stage, cast: SplitCast) => void };
+type Fault = { readonly name: string; readonly on: (stage: Stage, cast: SplitCast) => void };
 
-const strikes: readonly Strike[] = [
+const faults: readonly Fault[] = [
   { name: "leader-dies", on: (stage) => stage.kill(stage.leader()) },
   { name: "primary-dies", on: (stage, { primary }) => stage.kill(primary) },
   { name: "backup-dies", on: (stage, { backups }) => stage.kill(backups[0]) },
@@ -128,13 +128,13 @@ const strikes: readonly Strike[] = [
   },
 ];
 
-function struck({ name: phase, hold, isReached }: Phase, { name, on }: Strike): Directed {
+function withFault({ name: phase, hold, isReached }: Phase, { name, on }: Fault): Directed {
   return {
     name: `split-${phase}-${name}`,
     rule: `§7 a split completes despite a fault in the phase ${phase}: ${name}`,
     knobs,
     script(stage) {
-      const cast = begin(stage);
+      const cast = setUp(stage);
       settle(stage);
       // Other nodes must know the commits, but the primary must not learn of them.
       const held = phase === "committed" ? undefined : hold(stage, cast);
@@ -146,7 +146,7 @@ function struck({ name: phase, hold, isReached }: Phase, { name, on }: Strike): 
       on(stage, cast);
       stage.runFor(20);
       late.release();
-      done(stage, cast);
+      requireSplit(stage, cast);
     },
   };
 }
@@ -156,7 +156,7 @@ const cancelled: Directed = {
   rule: "§7 a split that is cancelled while its shard pauses leaves one shard that serves",
   knobs,
   script(stage) {
-    const cast = begin(stage);
+    const cast = setUp(stage);
     const { shard, primary, backups } = cast;
     const late = stage.hold({ from: primary, to: backups[0], replication: recordsOf(shard) });
     stage.split(shard);
@@ -174,7 +174,7 @@ const notForked: Directed = {
   rule: "§7 a replica that has not forked when its primary dies forks before it serves either half",
   knobs,
   script(stage) {
-    const cast = begin(stage);
+    const cast = setUp(stage);
     const { shard, primary, backups, leader } = cast;
     settle(stage);
     stage.split(shard);
@@ -193,7 +193,7 @@ const notForked: Directed = {
     stage.kill(primary);
     stage.runFor(20);
     for (const rule of held) rule.release();
-    done(stage, cast);
+    requireSplit(stage, cast);
   },
 };
 
@@ -202,7 +202,7 @@ const carriesAll: Directed = {
   rule: "§7 both halves inherit the items, invalidations and deduplication state",
   knobs,
   script(stage) {
-    const cast = begin(stage);
+    const cast = setUp(stage);
     const { shard, upper, lower } = cast;
     const record = stage.shard(shard);
     const loose = (["upper", "lower"] as const).flatMap((half) =>
@@ -221,12 +221,12 @@ const carriesAll: Directed = {
       .running(cast.primary)
       .driver.shard(shard as never)
       ?.replica.last();
-    stage.ask({ key: "", namespace: "tagged", action: { f: "invalidate", tag: "red" } });
+    stage.perform({ key: "", namespace: "tagged", action: { f: "invalidate", tag: "red" } });
     stage.split(shard);
-    done(stage, cast);
+    requireSplit(stage, cast);
     for (const key of red) {
       const late = setRequest(key, "late", { namespace: "tagged", tags: ["red"], loadStamp });
-      const output = answerText(call(stage, cast.primary, late));
+      const output = statusText(call(stage, cast.primary, late));
       stage.demand(output === "CONDITION_NOT_MET", "I23", `a late fill of ${key} was ${output}`);
     }
     const shards = [upper, lower].map(
@@ -237,18 +237,18 @@ const carriesAll: Directed = {
     );
     stage.demand(shards[0] !== shards[1], "I12", "both halves are in one shard");
     for (const { key, value } of loose) {
-      const answer = stage.get(key, { namespace: "loose" });
-      stage.demand(answer === value, "I20", `${key} is ${answer} after a split, not ${value}`);
+      const actual = stage.get(key, { namespace: "loose" });
+      stage.demand(actual === value, "I20", `${key} is ${actual} after a split, not ${value}`);
     }
     for (const key of red) {
-      const answer = stage.get(key, { namespace: "tagged" });
-      stage.demand(answer === undefined, "I23", `${key} is back after a split: ${answer}`);
+      const actual = stage.get(key, { namespace: "tagged" });
+      stage.demand(actual === undefined, "I23", `${key} is back after a split: ${actual}`);
     }
     const again = call(stage, cast.primary, request);
     const versions = [first, again].map((attempt) =>
       attempt.kind === "reply" && attempt.reply.kind === "set"
         ? attempt.reply.version
-        : answerText(attempt),
+        : statusText(attempt),
     );
     stage.demand(versions[0] === versions[1], "I16", `a retry was done again: ${versions}`);
   },
@@ -259,7 +259,7 @@ const behind: Directed = {
   rule: "§7 a replica that lacks the SPLIT record needs a full sync of both halves",
   knobs,
   script(stage) {
-    const cast = begin(stage);
+    const cast = setUp(stage);
     const { shard, primary, backups } = cast;
     const [late] = backups;
     const cut = stage.hold({ from: primary, to: late, replication: aboutShard(shard) });
@@ -268,7 +268,7 @@ const behind: Directed = {
     stage.split(shard);
     stage.until("two shards", () => stage.cluster.shardCount > knobs.shards);
     cut.release();
-    done(stage, cast);
+    requireSplit(stage, cast);
   },
 };
 
@@ -277,7 +277,7 @@ const returns: Directed = {
   rule: "§6.6 what a deposed primary lost is counted, also when the shard was split since",
   knobs,
   script(stage) {
-    const cast = begin(stage);
+    const cast = setUp(stage);
     const { shard, primary } = cast;
     settle(stage);
     const others = stage.others(primary);
@@ -289,7 +289,7 @@ const returns: Directed = {
     const { epoch } = stage.shard(shard);
     stage.split(shard);
     stage.eventually("two shards", () => stage.cluster.shardCount > knobs.shards);
-    stage.mend([primary], others);
+    stage.reconnect([primary], others);
     const loss = () =>
       stage.cluster.control.newest.losses.find(
         (one) => one.shard === shard && one.toEpoch === epoch,
@@ -304,9 +304,9 @@ const moved: Directed = {
   rule: "§7 a shard is moved only after its split completes",
   knobs,
   script(stage) {
-    const cast = begin(stage);
+    const cast = setUp(stage);
     const { shard, leader, primary } = cast;
-    const asking = stage.hold({
+    const releases = stage.hold({
       from: leader,
       to: primary,
       lease: ({ kind }) => kind === "release-request",
@@ -324,8 +324,8 @@ const moved: Directed = {
       "I22",
       "a shard is moved while it is split",
     );
-    asking.release();
-    done(stage, cast);
+    releases.release();
+    requireSplit(stage, cast);
     stage.eventually("an end of the move", () => stage.serves(target, shard));
     requireAll(stage, cast);
   },
@@ -336,7 +336,7 @@ const invalidates: Directed = {
   rule: "§9 an invalidation is done when all slots are, also those that went to another shard",
   knobs,
   script(stage) {
-    const cast = castOf(stage);
+    const cast = pickRoles(stage);
     const { shard, primary, backups } = cast;
     const record = stage.shard(shard);
     const red = [keyOf(record, "upper", "red"), keyOf(record, "lower", "red")];
@@ -345,14 +345,14 @@ const invalidates: Directed = {
     stage.split(shard);
     stage.until("a pause", () => replicaAt(stage, cast)?.releasing() === true);
     const action = { f: "invalidate", tag: "red" } as const;
-    const asked = stage.begin({ key: "", namespace: "tagged", action });
+    const pending = stage.begin({ key: "", namespace: "tagged", action });
     stage.runFor(10);
     late.release();
-    stage.eventually("the end of an invalidation", () => asked.done);
-    stage.demand(asked.operation.ending === "ok", "I22", "an invalidation failed during a split");
+    stage.eventually("the end of an invalidation", () => pending.done);
+    stage.demand(pending.operation.ending === "ok", "I22", "an invalidation failed during a split");
     for (const key of red) {
-      const answer = stage.get(key, { namespace: "tagged" });
-      stage.demand(answer === undefined, "I23", `${key} outlived its invalidation: ${answer}`);
+      const actual = stage.get(key, { namespace: "tagged" });
+      stage.demand(actual === undefined, "I23", `${key} outlived its invalidation: ${actual}`);
     }
   },
 };
@@ -362,27 +362,27 @@ const writes: Directed = {
   rule: "§7 reads and writes succeed during a split",
   knobs,
   script(stage) {
-    const cast = begin(stage);
+    const cast = setUp(stage);
     stage.split(cast.shard);
-    const asked: Asked[] = [];
+    const pending: PendingOperation[] = [];
     for (let turn = 0; turn < 60; turn++) {
       const key = turn % 2 === 0 ? cast.upper : cast.lower;
       const value = stage.value();
-      asked.push(stage.begin({ key: `{${key}}${turn}`, action: { f: "set", value } }));
-      asked.push(stage.begin({ key, action: { f: "get" } }));
+      pending.push(stage.begin({ key: `{${key}}${turn}`, action: { f: "set", value } }));
+      pending.push(stage.begin({ key, action: { f: "get" } }));
       stage.runFor(1);
     }
-    stage.eventually("all responses", () => asked.every((one) => one.done));
-    for (const { operation } of asked) {
+    stage.eventually("all responses", () => pending.every((one) => one.done));
+    for (const { operation } of pending) {
       const { ending, error } = operation;
       stage.demand(ending === "ok", "I22", `${operation.action.f} ended ${ending} ${error}`);
     }
-    done(stage, cast);
+    requireSplit(stage, cast);
   },
 };
 
 /** Fake load reports without hot keys, because simulated nodes are never overloaded. */
-export function workOf(busy: ClusterHotKeys["busy"]): Pick<HotKeyReports, "query"> {
+export function fakeLoadReports(busy: ClusterHotKeys["busy"]): Pick<HotKeyReports, "query"> {
   const work: Partial<ClusterHotKeys> = { busy, keys: [] };
   return { query: (_deadline, respond) => respond(work as ClusterHotKeys) };
 }
@@ -393,11 +393,11 @@ const hotShard: Directed = {
   knobs: { ...knobs, shards: 8 },
   script(stage) {
     stage.until("version 3", () => stage.cluster.control.newest.clusterVersion >= 3);
-    const { shard, leader, primary } = castOf(stage);
+    const { shard, leader, primary } = pickRoles(stage);
     const { driver: node, admin, resharding } = stage.running(leader);
     const keys = Array.from({ length: 8 }, (_, at) => stage.keyIn(shard, `hot-${at}`));
     const values = keys.map((key) => stage.set(key));
-    const hotKeys = workOf(
+    const hotKeys = fakeLoadReports(
       new Map(stage.others().map(({ id }) => [id, id === primary.id ? 1 : 0])),
     );
     const floor = { bytes: 1e12, requestsPerSecond: 1 };
@@ -413,12 +413,12 @@ const hotShard: Directed = {
   },
 };
 
-const byItself: Directed = {
+const automatic: Directed = {
   name: "split-by-itself",
   rule: "§7 a shard far above the mean is split if automatic splits are enabled",
   knobs,
   script(stage) {
-    const { shard, leader } = castOf(stage);
+    const { shard, leader } = pickRoles(stage);
     const { driver: node, admin, resharding } = stage.running(leader);
     const values = Array.from({ length: 20 }, (_, at) => {
       const key = stage.keyIn(shard, `large-${at}`);
@@ -429,15 +429,15 @@ const byItself: Directed = {
       node,
       admin,
       resharding,
-      hotKeys: workOf(new Map()),
+      hotKeys: fakeLoadReports(new Map()),
       above: 3,
       floor,
       everyMs: 200,
     });
     stage.eventually("a split", () => stage.cluster.shardCount > knobs.shards);
     for (const { key, value } of values) {
-      const answer = stage.get(key);
-      stage.demand(answer === value, "I10", `${key} is ${answer} after a split, not ${value}`);
+      const actual = stage.get(key);
+      stage.demand(actual === value, "I10", `${key} is ${actual} after a split, not ${value}`);
     }
   },
 };
@@ -451,7 +451,7 @@ export const splitScenarios: readonly Directed[] = [
   moved,
   invalidates,
   cancelled,
-  byItself,
+  automatic,
   hotShard,
-  ...phases.flatMap((phase) => strikes.map((strike) => struck(phase, strike))),
+  ...phases.flatMap((phase) => faults.map((fault) => withFault(phase, fault))),
 ];

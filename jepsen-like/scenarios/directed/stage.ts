@@ -32,14 +32,14 @@ export class NotReached extends Error {
 }
 
 /** A client operation. It defaults to the namespace `strict` and any node. */
-export type Ask = Pick<Intent, "key" | "action"> &
+export type OperationSpec = Pick<Intent, "key" | "action"> &
   Partial<Intent> & {
     /** The nodes to contact, in order. Each retry goes to the next one. */
     readonly at?: readonly SimNode[];
   };
 
 /** An operation in progress. */
-export type Asked = {
+export type PendingOperation = {
   readonly operation: Operation;
   readonly done: boolean;
 };
@@ -57,14 +57,14 @@ export class Stage {
   readonly #recording: Recording | undefined;
   readonly #seed: number;
   readonly #paused: RunningNode["process"][] = [];
-  #stoodStillMs = 0;
+  #pausedMs = 0;
   #clients = 0;
   #values = 0;
-  #wholeCheckAt = 0;
+  #clusterCheckAt = 0;
 
   constructor(
     options: Pick<SimClusterOptions, "seed" | "knobs" | "recording" | "scheduler"> &
-      Pick<Asks, "print">,
+      Pick<PrintOption, "print">,
   ) {
     const { seed, knobs, print, recording, scheduler } = options;
     this.#recording = recording;
@@ -112,8 +112,8 @@ export class Stage {
     if (regions !== undefined) this.changeSettings(regions.settings);
     // A new leader starts no failovers for this long.
     this.runFor(this.fullLeaseMs * 1.02);
-    const isWhole = () => missingForLiveness(this.cluster) === undefined;
-    this.eventually("good health", isWhole, regions === undefined ? limitMs : regionsHealMsMax);
+    const isHealthy = () => missingForLiveness(this.cluster) === undefined;
+    this.eventually("good health", isHealthy, regions === undefined ? limitMs : regionsHealMsMax);
     this.note("the script begins");
   }
 
@@ -151,8 +151,8 @@ export class Stage {
     return required(`a primary of shard ${shard}`, this.cluster.primaryOf(shard));
   }
 
-  others(...but: readonly SimNode[]): SimNode[] {
-    return [...this.cluster.nodes.values()].filter((node) => !but.includes(node));
+  others(...except: readonly SimNode[]): SimNode[] {
+    return [...this.cluster.nodes.values()].filter((node) => !except.includes(node));
   }
 
   /** Whether a node would serve a shard as primary now. */
@@ -211,24 +211,24 @@ export class Stage {
   }
 
   /** Begins a client's operation and does not wait for it. */
-  begin({ at, ...asked }: Ask): Asked {
-    const { scheduler, door, history, nodes, random, facts } = this.cluster;
+  begin({ at, ...spec }: OperationSpec): PendingOperation {
+    const { scheduler, listener, history, nodes, random, facts } = this.cluster;
     const intent: Intent = {
       namespace: "strict",
-      insync: isInsync(asked.namespace ?? "strict"),
+      insync: isInsync(spec.namespace ?? "strict"),
       linearizable: true,
       tags: [],
       identified: true,
       fromVersion: 0,
       concern: undefined,
-      ...asked,
+      ...spec,
     };
     this.#clients++;
     const client = new SimClient({
       id: this.#clients,
       scheduler,
       random: random.fork(),
-      door,
+      listener,
       nodes: at?.map(({ id }) => id) ?? [...nodes.keys()],
       history,
       facts,
@@ -247,34 +247,34 @@ export class Stage {
   }
 
   /** Runs a client's operation to its end, whatever the result. */
-  ask(asked: Ask): Operation {
-    const begun = this.begin(asked);
-    this.eventually("the end of an operation", () => begun.done);
-    return begun.operation;
+  perform(spec: OperationSpec): Operation {
+    const pending = this.begin(spec);
+    this.eventually("the end of an operation", () => pending.done);
+    return pending.operation;
   }
 
   /** Writes a value and asserts that it succeeds. */
-  set(key: string, asked: Partial<Ask> = {}): string {
+  set(key: string, spec: Partial<OperationSpec> = {}): string {
     const value = this.value();
-    const { ending, error } = this.ask({ key, action: { f: "set", value }, ...asked });
+    const { ending, error } = this.perform({ key, action: { f: "set", value }, ...spec });
     this.demand(ending === "ok", "I22", `the set of ${key} ended ${ending} ${error}`);
     return value;
   }
 
   /** Reads a key's value and asserts that it succeeds. */
-  get(key: string, asked: Partial<Ask> = {}): string | undefined {
-    const { ending, error, answer } = this.ask({ key, action: { f: "get" }, ...asked });
+  get(key: string, spec: Partial<OperationSpec> = {}): string | undefined {
+    const { ending, error, answer } = this.perform({ key, action: { f: "get" }, ...spec });
     this.demand(ending === "ok", "I22", `the get of ${key} ended ${ending} ${error}`);
     return answer?.value;
   }
 
   /** Runs an admin request at a node, and returns whether it succeeded. */
-  admin(node: SimNode, what: string, ask: AdminCall): boolean {
+  admin(node: SimNode, what: string, invoke: AdminCall): boolean {
     let ok: boolean | undefined;
     const { process, clock, admin } = this.running(node);
     process.run("client", () => {
       const deadline = instant(clock.now() + 5000);
-      ask(admin, { requestId: "", basisIndex: 0, deadline }, (changed) => {
+      invoke(admin, { requestId: "", basisIndex: 0, deadline }, (changed) => {
         ok = changed.ok;
       });
     });
@@ -329,8 +329,8 @@ export class Stage {
     this.#operate(({ admin }, options) => {
       const record = this.cluster.control.newest.nodes.get(node.id);
       if (record === undefined) return;
-      const asked = { node: memberOf(record), state, resting: false, reason: "the script asks" };
-      admin.change({ kind: "set-node-state", ...asked }, options, () => undefined);
+      const spec = { node: memberOf(record), state, resting: false, reason: "the script asks" };
+      admin.change({ kind: "set-node-state", ...spec }, options, () => undefined);
     });
   }
 
@@ -383,12 +383,12 @@ export class Stage {
   }
 
   /** Restores the links between two groups of nodes. */
-  mend(some: readonly SimNode[], others: readonly SimNode[]): void {
+  reconnect(some: readonly SimNode[], others: readonly SimNode[]): void {
     const { network } = this.cluster;
     for (const a of some) {
       for (const b of others) {
-        network.mend(a.id, b.id);
-        network.mend(b.id, a.id);
+        network.reconnect(a.id, b.id);
+        network.reconnect(b.id, a.id);
       }
     }
   }
@@ -398,7 +398,7 @@ export class Stage {
     const { process } = this.running(node);
     process.pause();
     this.#paused.push(process);
-    this.#stoodStillMs -= this.now;
+    this.#pausedMs -= this.now;
     this.note(`${node.id} stands still`);
   }
 
@@ -407,7 +407,7 @@ export class Stage {
     const at = this.#paused.indexOf(process);
     if (at < 0) return;
     this.#paused.splice(at, 1);
-    this.#stoodStillMs += this.now;
+    this.#pausedMs += this.now;
     this.note(`${node.id} goes on`);
     process.resume();
   }
@@ -424,19 +424,19 @@ export class Stage {
     this.note("heal");
     this.#heal();
     const limitMs = cluster.knobs.regions === undefined ? healMsMax : regionsHealMsMax;
-    this.eventually("a healthy cluster", () => this.isWhole(), limitMs);
+    this.eventually("a healthy cluster", () => this.isHealthy(), limitMs);
     for (const { id } of cluster.control.newest.shards) this.set(this.keyIn(id, "fresh"));
-    this.eventually("a quiet cluster", () => this.isWhole(), limitMs);
+    this.eventually("a quiet cluster", () => this.isHealthy(), limitMs);
     cluster.checkAtEnd();
     checkHistory(cluster.history, workloadNamespaces, {
       coldStarts: (namespace, key) => cluster.coldStartsOf(slotOf(utf8(key)), namespace),
-      clockSlackMs: this.#stoodStillMs,
+      clockSlackMs: this.#pausedMs,
     });
-    cluster.checkNearAnswers();
+    cluster.checkNearHits();
   }
 
   /** Whether the cluster is healthy and quiet, as it must be without faults. */
-  isWhole(): boolean {
+  isHealthy(): boolean {
     return missingForLiveness(this.cluster) === undefined;
   }
 
@@ -466,11 +466,11 @@ export class Stage {
     };
   }
 
-  #operate(ask: (running: RunningNode, options: AdminChangeOptions) => void): void {
+  #operate(invoke: (running: RunningNode, options: AdminChangeOptions) => void): void {
     const running = this.running(this.leader());
     running.process.run("client", () => {
       const deadline = instant(running.clock.now() + 5000);
-      ask(running, { requestId: "", basisIndex: 0, deadline });
+      invoke(running, { requestId: "", basisIndex: 0, deadline });
     });
   }
 
@@ -478,12 +478,12 @@ export class Stage {
     const { cluster } = this;
     this.#wire.clear();
     for (const process of this.#paused.splice(0)) {
-      this.#stoodStillMs += this.now;
+      this.#pausedMs += this.now;
       process.resume();
     }
     for (const node of cluster.nodes.values()) {
       node.restore();
-      cluster.door.setCut(node.id, false);
+      cluster.listener.setCut(node.id, false);
     }
     cluster.network.heal();
     cluster.bootAll();
@@ -505,15 +505,15 @@ export class Stage {
   /** Runs one event and, every virtual second, the checks of the whole cluster. */
   #step(limit: number): boolean {
     const ran = this.cluster.scheduler.runNext(limit);
-    if (this.now >= this.#wholeCheckAt) {
-      this.#wholeCheckAt = this.now + 1000;
-      this.cluster.checkWhole();
+    if (this.now >= this.#clusterCheckAt) {
+      this.#clusterCheckAt = this.now + 1000;
+      this.cluster.checkCluster();
     }
     return ran;
   }
 }
 
-type Asks = { readonly print?: ((line: string) => void) | undefined };
+type PrintOption = { readonly print?: ((line: string) => void) | undefined };
 
 type AdminCall = (
   admin: AdminService,

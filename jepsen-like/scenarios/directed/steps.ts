@@ -9,17 +9,17 @@ import { redisRequest, repliesText } from "../../world/sim/redis-requests.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";
 import {
-  type Asking,
-  answerText,
   call,
-  castOf,
-  comeBack,
   depose,
   handTo,
   identityOf,
+  type PendingCall,
+  pickRoles,
   recordsOf,
+  rejoin,
   send,
   settle,
+  statusText,
   successor,
 } from "./parts.js";
 import type { Stage } from "./stage.js";
@@ -45,16 +45,16 @@ export function run(
   return resultOf({ answer: call(stage, node, step(commands, { identity })) });
 }
 
-function resultOf({ answer }: Asking): string {
+function resultOf({ answer }: PendingCall): string {
   const reply = answer?.kind === "reply" ? answer.reply : undefined;
-  return reply?.kind === "step" ? repliesText(reply.result) : answerText(answer);
+  return reply?.kind === "step" ? repliesText(reply.result) : statusText(answer);
 }
 
-const whole: Directed = {
+const atomic: Directed = {
   name: "steps-are-whole",
   rule: "§16 no reader in any epoch sees a partial step",
   script(stage) {
-    const { shard, primary } = castOf(stage);
+    const { shard, primary } = pickRoles(stage);
     const [a, b] = pairIn(stage, shard);
     const demandEqual = (seen: string): void => {
       const [one, other] = seen.split(" ");
@@ -85,7 +85,7 @@ const repeated: Directed = {
   name: "step-repeated",
   rule: "§16 a step's outcome is in its record, so that a retry after a failover finds it",
   script(stage) {
-    const { shard, primary } = castOf(stage);
+    const { shard, primary } = pickRoles(stage);
     const [a, b] = pairIn(stage, shard);
     settle(stage);
     const identity = identityOf("steps", 1);
@@ -94,8 +94,8 @@ const repeated: Directed = {
     const next = successor(stage, shard, primary);
     const again = run(stage, next, `INCR ${a}; INCR ${b}`, identity);
     stage.demand(first === "1 1" && again === first, "I16", `got ${first}, then ${again}`);
-    const answer = run(stage, next, `MGET ${a} ${b}`);
-    stage.demand(answer === first, "I16", `one step ran, and ${answer} is there`);
+    const actual = run(stage, next, `MGET ${a} ${b}`);
+    stage.demand(actual === first, "I16", `one step ran, and ${actual} is there`);
   },
 };
 
@@ -103,7 +103,7 @@ const rewound: Directed = {
   name: "step-rewound",
   rule: "§16 a replica that rolls back a step refetches all its keys",
   script(stage) {
-    const cast = castOf(stage);
+    const cast = pickRoles(stage);
     const { shard, primary } = cast;
     const [a, b] = pairIn(stage, shard);
     run(stage, primary, `SET ${a} old; SET ${b} old`);
@@ -112,10 +112,10 @@ const rewound: Directed = {
       const request = step(`SET ${a} lost; SET ${b} lost`);
       send(stage, primary, { kind: "data", request, epoch: 0 }, 300);
     });
-    comeBack(stage, cast, next);
-    stage.cluster.checkWhole();
-    const answer = run(stage, next, `MGET ${a} ${b}`);
-    stage.demand(answer === "old old", "I29", `only a deposed primary wrote ${answer}`);
+    rejoin(stage, cast, next);
+    stage.cluster.checkCluster();
+    const actual = run(stage, next, `MGET ${a} ${b}`);
+    stage.demand(actual === "old old", "I29", `only a deposed primary wrote ${actual}`);
   },
 };
 
@@ -125,7 +125,7 @@ function pagesReturn(name: string, rule: string, lostStep: (key: string) => stri
     name,
     rule,
     script(stage) {
-      const cast = castOf(stage);
+      const cast = pickRoles(stage);
       const { shard, primary } = cast;
       const key = stage.keyIn(shard, "notes");
       // Enough elements for the list to be paged.
@@ -137,11 +137,11 @@ function pagesReturn(name: string, rule: string, lostStep: (key: string) => stri
         const request = step(lostStep(key));
         send(stage, primary, { kind: "data", request, epoch: 0 }, 300);
       });
-      comeBack(stage, cast, next);
-      stage.cluster.checkWhole();
-      const answer = run(stage, next, `LRANGE ${key} 0 -1`);
-      const text = `the list was kept, and now ends with ${answer.slice(-100)}`;
-      stage.demand(answer === notes.join(" "), "I29", text);
+      rejoin(stage, cast, next);
+      stage.cluster.checkCluster();
+      const actual = run(stage, next, `LRANGE ${key} 0 -1`);
+      const text = `the list was kept, and now ends with ${actual.slice(-100)}`;
+      stage.demand(actual === notes.join(" "), "I29", text);
     },
   };
 }
@@ -160,20 +160,20 @@ const pagesKept = pagesReturn(
 
 /** Reads what only the primary has; no response may reveal it. */
 function readUnacked(stage: Stage, requestOf: (a: string, b: string) => DataRequest): void {
-  const { shard, primary } = castOf(stage);
+  const { shard, primary } = pickRoles(stage);
   const [a, b] = pairIn(stage, shard);
   settle(stage);
   stage.drop({ from: primary, replication: recordsOf(shard) });
   stage.begin({ key: a, action: { f: "set", value: "v:new" }, at: [primary] });
   stage.runFor(20);
   const request = { kind: "data", request: requestOf(a, b), epoch: 0 } as const;
-  const asking = send(stage, primary, request);
+  const pending = send(stage, primary, request);
   stage.runFor(60);
-  const isHeld = asking.answer === undefined;
+  const isHeld = pending.answer === undefined;
   stage.demand(
     isHeld,
     "I11",
-    `${answerText(asking.answer)} reveals a write that no other replica has`,
+    `${statusText(pending.answer)} reveals a write that no other replica has`,
   );
 }
 
@@ -201,42 +201,34 @@ const waits: Directed = {
   name: "wait-goes-with-its-shard",
   rule: "§16 blocked callers move to the new primary, and each item is consumed once",
   script(stage) {
-    const { shard, primary, backups } = castOf(stage);
+    const { shard, primary, backups } = pickRoles(stage);
     const key = stage.keyIn(shard, "awaited");
     settle(stage);
-    const ask = (node: SimNode, client: string): Asking => {
+    const blockingPop = (node: SimNode, client: string): PendingCall => {
       const request = step(`BLPOP ${key} 0`, { identity: identityOf(client, 1), waitMs: 20_000 });
       return send(stage, node, { kind: "data", request, epoch: 0 }, 25_000);
     };
-    const first = ask(primary, "first");
+    const first = blockingPop(primary, "first");
     stage.runFor(20);
-    const second = ask(primary, "second");
+    const second = blockingPop(primary, "second");
     stage.runFor(20);
     const [next] = backups;
     handTo(stage, shard, next);
     run(stage, next, `RPUSH ${key} one`);
     stage.runFor(200);
     const served = [first, second].map(resultOf);
-    stage.demand(
-      served[0] === `${key} one`,
-      "I16",
-      `after a handover the first got ${served[0]}`,
-    );
+    stage.demand(served[0] === `${key} one`, "I16", `after a handover the first got ${served[0]}`);
     stage.demand(second.answer === undefined, "I16", `one item, and the second got ${served[1]}`);
     run(stage, next, `RPUSH ${key} two`);
     stage.runFor(200);
-    stage.demand(
-      resultOf(second) === `${key} two`,
-      "I16",
-      `the second got ${resultOf(second)}`,
-    );
+    stage.demand(resultOf(second) === `${key} two`, "I16", `the second got ${resultOf(second)}`);
     const left = run(stage, next, `LPOP ${key}`);
     stage.demand(left === "-", "I16", `both were taken, and ${left} is there`);
   },
 };
 
 export const stepScenarios: readonly Directed[] = [
-  whole,
+  atomic,
   repeated,
   rewound,
   pagesRewound,

@@ -5,19 +5,19 @@ import { sequence, shardId } from "../../../src/model/ids.js";
 import { slotCount } from "../../../src/model/slot.js";
 import { redisRequest } from "../../world/sim/redis-requests.js";
 import type { Directed } from "./directed.js";
-import { awaitWhole, crashAll, insist } from "./durable-parts.js";
+import { awaitHealthy, crashAll, retry } from "./durable-parts.js";
 import { beginInvalidation } from "./fan-outs.js";
 import { LinkStage } from "./link-stage.js";
 import { fillRequest, loadRequest } from "./load-leases.js";
-import { keep, nearClient, neverNear } from "./near-caches.js";
+import { nearClient, neverCached, warm } from "./near-caches.js";
 import {
   aboutShard,
-  answerText,
   call,
-  castOfShard,
   getRequest,
   handTo,
+  rolesOfShard,
   settle,
+  statusText,
   successor,
 } from "./parts.js";
 import { threeRegions } from "./regions.js";
@@ -43,17 +43,17 @@ const loads: Directed = {
       tags.demandGone(name);
     }
     const item = { namespace, key: keyOf("leased") };
-    const miss = insist(stage, loadRequest(item));
+    const miss = retry(stage, loadRequest(item));
     tags.skip("red");
     for (const other of ["a", "b", "c", "d"]) {
       tags.beginLoad();
       tags.skip(other);
       stage.runFor(150);
     }
-    insist(stage, fillRequest(item, miss.kind === "get" ? miss.loadStamp : 0));
+    retry(stage, fillRequest(item, miss.kind === "get" ? miss.loadStamp : 0));
     tags.demandGone("leased");
 
-    const [backup] = castOfShard(stage, tags.shard).backups;
+    const [backup] = rolesOfShard(stage, tags.shard).backups;
     stage.runFor(50);
     const atBackup = tags.beginLoad(backup);
     tags.skip("remote");
@@ -64,7 +64,7 @@ const loads: Directed = {
 };
 
 const changes: Readonly<Record<string, (stage: Stage, shard: number) => void>> = {
-  handover: (stage, shard) => handTo(stage, shard, castOfShard(stage, shard).backups[0]),
+  handover: (stage, shard) => handTo(stage, shard, rolesOfShard(stage, shard).backups[0]),
   failover(stage, shard) {
     const primary = stage.primary(shard);
     stage.kill(primary);
@@ -97,7 +97,7 @@ const epochs: Directed = {
       const stamp = tags.beginLoad();
       tags.skip(`late-${name}`);
       change(stage, tags.shard);
-      awaitWhole(stage);
+      awaitHealthy(stage);
       tags.endTooLate(`late-${name}`, stamp);
       tags.store(`fresh-${name}`, { loadStamp: tags.beginLoad() });
       tags.buildFilter();
@@ -162,7 +162,7 @@ const unjournaled: Directed = {
     stage.runFor(150);
     const part = tags.invalidate("old");
     crashAll(stage, { power: "lost", survivor });
-    awaitWhole(stage);
+    awaitHealthy(stage);
     if (part === undefined) tags.invalidate("old");
     tags.demandGone("old");
   },
@@ -185,7 +185,7 @@ const readReplica: Directed = {
     const key = utf8(keyOf("old"));
     const read = call(stage, to, { kind: "get", namespace, key, readMode: "any", atLeast });
     const value = read.kind === "reply" && read.reply.kind === "get" ? read.reply.value : [];
-    stage.demand(value.length === "newer".length, "I23", `an old value: ${answerText(read)}`);
+    stage.demand(value.length === "newer".length, "I23", `an old value: ${statusText(read)}`);
     lag.discard();
     tags.buildFilter();
   },
@@ -205,7 +205,7 @@ const fence: Directed = {
     const atLeast = sequence(tags.invalidate("fence")?.sequence ?? 0);
     const key = utf8(keyOf("old"));
     const read = call(stage, to, { kind: "get", namespace, key, readMode: "any", atLeast });
-    stage.demand(answerText(read) === "MISS", "I23", `a ${answerText(read)} after the fence`);
+    stage.demand(statusText(read) === "MISS", "I23", `a ${statusText(read)} after the fence`);
     lag.discard();
   },
 };
@@ -219,17 +219,17 @@ const unrestored: Directed = {
     const item = [namespace, keyOf("old"), "old"] as const;
     tags.store("old");
     const near = nearClient(stage);
-    keep(stage, near, item);
+    warm(stage, near, item);
     stopAll(stage);
     for (const { disk } of stage.others()) disk.damageCheckpoint("last items");
     stage.cluster.bootAll();
-    awaitWhole(stage);
+    awaitHealthy(stage);
     const read = call(stage, tags.primary, getRequest(keyOf("old"), "linearizable", namespace));
-    stage.assume(answerText(read) === "MISS", "the checkpoint lacks the item");
+    stage.assume(statusText(read) === "MISS", "the checkpoint lacks the item");
     tags.store("new");
     stage.runFor(3000);
-    keep(stage, near, [namespace, keyOf("new"), "new"]);
-    neverNear(stage, near, item);
+    warm(stage, near, [namespace, keyOf("new"), "new"]);
+    neverCached(stage, near, item);
     near.stop();
   },
 };
@@ -242,15 +242,15 @@ const evicted: Directed = {
     const item = [namespace, keyOf("old"), "old"] as const;
     tags.store("old");
     const near = nearClient(stage, [tags.primary]);
-    keep(stage, near, item);
+    warm(stage, near, item);
     for (let at = 0; at < 20; at++) tags.store(`filler-${at}`);
     tags.buildFilter();
     // The home shard's event would remove the value, too.
     stage.assume(stage.primary(0) !== tags.primary, "the home shard is on another node");
-    stage.cluster.door.setCut(stage.primary(0).id, true);
+    stage.cluster.listener.setCut(stage.primary(0).id, true);
     tags.skip("old");
     stage.runFor(1000);
-    neverNear(stage, near, item);
+    neverCached(stage, near, item);
     near.stop();
   },
 };
@@ -262,7 +262,7 @@ const moved: Directed = {
     const tags = new SkipStage(stage);
     // A shard with few slots is scanned in small steps.
     stage.split(tags.shard, slotCount - 64);
-    stage.eventually("a split", () => stage.cluster.shardCount === 4 && stage.isWhole());
+    stage.eventually("a split", () => stage.cluster.shardCount === 4 && stage.isHealthy());
     const names = Array.from({ length: 150 }, (_, at) => `item-${at}`);
     for (const name of names) tags.store(name);
     stage.assume(!tags.skips("absent"), "the scan takes several steps");
@@ -270,7 +270,7 @@ const moved: Directed = {
     for (const [at, name] of some.entries()) {
       const keys = `${keyOf(name)} ${keyOf(`moved-${name}`)}`;
       const lines = at % 2 === 0 ? [`RENAME ${keys}`] : [`COPY ${keys}`, `DEL ${keyOf(name)}`];
-      insist(stage, redisRequest(namespace, lines));
+      retry(stage, redisRequest(namespace, lines));
     }
     tags.buildFilter();
     tags.invalidate("", { tags: some });
@@ -310,12 +310,12 @@ const barrier: Directed = {
 
     const near = nearClient(stage, [primary]);
     const item = [namespace, keyOf("old"), "old"] as const;
-    keep(stage, near, item);
+    warm(stage, near, item);
     tags.skip("absent", { wait: "ALL" });
-    stage.cluster.door.setCut(primary.id, true);
+    stage.cluster.listener.setCut(primary.id, true);
     const [other = primary] = stage.others(primary);
     tags.invalidate("", { tags: [], keys: [utf8(keyOf("old"))] }, other);
-    if (isConfirmed()) neverNear(stage, near, item);
+    if (isConfirmed()) neverCached(stage, near, item);
     near.stop();
   },
 };

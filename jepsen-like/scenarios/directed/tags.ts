@@ -5,16 +5,16 @@ import { thisRelease } from "../../world/sim/sim-network.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";
 import {
-  answerText,
   call,
-  castOf,
-  comeBack,
   depose,
   getRequest,
   handTo,
+  pickRoles,
+  rejoin,
   restart,
   send,
   setRequest,
+  statusText,
 } from "./parts.js";
 import type { Stage } from "./stage.js";
 
@@ -32,8 +32,8 @@ function invalidate(stage: Stage, shard: number, node: SimNode, tags: readonly s
   const { slots } = stage.shard(shard);
   for (const tag of tags) {
     const request = { kind: "invalidate", namespace, slots, tags: [tag], wait: "IN_SYNC" } as const;
-    const answer = answerText(call(stage, node, request));
-    stage.demand(answer === "invalidate", "I22", `the invalidation of ${tag}: ${answer}`);
+    const status = statusText(call(stage, node, request));
+    stage.demand(status === "invalidate", "I22", `the invalidation of ${tag}: ${status}`);
   }
 }
 
@@ -54,9 +54,9 @@ function beginLoad(stage: Stage, node: SimNode, key: string): number {
 /** Ends the load of a value with a tag that was invalidated meanwhile. */
 function endLoad(stage: Stage, node: SimNode, key: string, loadStamp: number, tag = "red"): void {
   const late = setRequest(key, `${tag}:0`, { namespace, tags: [tag], loadStamp });
-  const answer = answerText(call(stage, node, late));
-  const isRefused = answer === "CONDITION_NOT_MET";
-  stage.demand(isRefused, "I23", `a load of before ${tag} was invalidated: ${answer}`);
+  const status = statusText(call(stage, node, late));
+  const isRefused = status === "CONDITION_NOT_MET";
+  stage.demand(isRefused, "I23", `a load of before ${tag} was invalidated: ${status}`);
 }
 
 const loads: Directed = {
@@ -65,32 +65,32 @@ const loads: Directed = {
   knobs: withoutSkips,
   script(stage) {
     awaitVersion4(stage);
-    const { shard, primary, backups } = castOf(stage);
+    const { shard, primary, backups } = pickRoles(stage);
     const [successor] = backups;
     const key = stage.keyIn(shard);
-    const begun = beginLoad(stage, primary, key);
+    const stamp = beginLoad(stage, primary, key);
     invalidate(stage, shard, primary, ["red"]);
     invalidateOthers(stage, shard, primary);
-    endLoad(stage, primary, key, begun);
+    endLoad(stage, primary, key, stamp);
     restart(stage, shard, successor);
     handTo(stage, shard, successor);
-    endLoad(stage, successor, key, begun);
+    endLoad(stage, successor, key, stamp);
   },
 };
 
-const kills: Directed = {
+const retention: Directed = {
   name: "tags-forgotten-kill",
   rule: "C3 an invalidation is retained while any item that it covers is stored",
   script(stage) {
-    const { shard, primary } = castOf(stage);
-    const asked = { namespace, key: stage.keyIn(shard), at: [primary] };
+    const { shard, primary } = pickRoles(stage);
+    const target = { namespace, key: stage.keyIn(shard), at: [primary] };
     for (let round = 1; round < 10; round++) {
       const action = { f: "set", value: `red:${round}` } as const;
-      stage.ask({ ...asked, action, tags: ["red"] });
-      stage.ask({ ...asked, key: "", action: { f: "invalidate", tag: "red" } });
+      stage.perform({ ...target, action, tags: ["red"] });
+      stage.perform({ ...target, key: "", action: { f: "invalidate", tag: "red" } });
       for (let other = 0; other < 8; other++) {
         invalidate(stage, shard, primary, [`other-${round}-${other}`]);
-        stage.ask({ ...asked, action: { f: "get" } });
+        stage.perform({ ...target, action: { f: "get" } });
         stage.runFor(3);
       }
     }
@@ -98,13 +98,13 @@ const kills: Directed = {
 };
 
 /** A deposed primary invalidated a tag again, in the records that it must roll back. */
-const takenBack: Directed = {
+const rolledBack: Directed = {
   name: "tags-taken-back",
   rule: "§6.5 a rewind restores the invalidations that preceded the lost records",
   knobs: withoutSkips,
   script(stage) {
     awaitVersion4(stage);
-    const cast = castOf(stage);
+    const cast = pickRoles(stage);
     const { shard, primary } = cast;
     const key = stage.keyIn(shard);
     const kept = stage.keyIn(shard, "kept");
@@ -114,23 +114,23 @@ const takenBack: Directed = {
     const beforeRed = beginLoad(stage, primary, key);
     invalidate(stage, shard, primary, ["red"]);
     const fresh = { f: "set", value: "red:1" } as const;
-    stage.ask({ namespace, key: kept, action: fresh, tags: ["red"] });
+    stage.perform({ namespace, key: kept, action: fresh, tags: ["red"] });
     stage.runFor(100);
     const next = depose(stage, cast, () => {
       send(stage, primary, { kind: "invalidate", namespace, tags: ["red"], wholeNamespace: false });
     });
     invalidateOthers(stage, shard, next);
-    comeBack(stage, cast, next);
-    stage.eventually("a healthy cluster", () => stage.isWhole());
+    rejoin(stage, cast, next);
+    stage.eventually("a healthy cluster", () => stage.isHealthy());
     handTo(stage, shard, primary);
     endLoad(stage, primary, key, beforeBlue, "blue");
     endLoad(stage, primary, key, beforeRed);
     invalidate(stage, shard, primary, ["z"]);
     stage.runFor(50);
-    stage.cluster.checkWhole();
+    stage.cluster.checkCluster();
     const value = stage.get(kept, { namespace });
     stage.demand(value === "red:1", "I21", `${kept} is ${value}, though only a lost record hit it`);
   },
 };
 
-export const tagScenarios: readonly Directed[] = [loads, kills, takenBack];
+export const tagScenarios: readonly Directed[] = [loads, retention, rolledBack];

@@ -4,7 +4,7 @@ import type { SimNode } from "../../world/sim/sim-node.js";
 import { SimTracker } from "../../world/sim/sim-tracker.js";
 import type { Directed } from "./directed.js";
 import { merge } from "./merges.js";
-import { castOf, handTo, successor } from "./parts.js";
+import { handTo, pickRoles, successor } from "./parts.js";
 import { keyOf } from "./splits.js";
 import type { Stage } from "./stage.js";
 
@@ -22,7 +22,7 @@ const latency: Directed = {
   name: "tracking-latency",
   rule: "ADR 14 a long poll returns at the first change",
   script(stage) {
-    const { shard, primary, backups } = castOf(stage);
+    const { shard, primary, backups } = pickRoles(stage);
     const key = stage.keyIn(shard);
     stage.until("version 4", () => stage.cluster.control.newest.clusterVersion >= 4);
     for (const node of [primary, backups[0]]) {
@@ -44,7 +44,7 @@ const deposed: Directed = {
   name: "tracking-deposed-primary",
   rule: "ADR 14 tracked keys are invalidated when their primary proves nothing",
   script(stage) {
-    const { shard, primary } = castOf(stage);
+    const { shard, primary } = pickRoles(stage);
     const key = stage.keyIn(shard);
     const tracker = track(stage, primary, key);
     stage.cut([primary], stage.others(primary));
@@ -80,7 +80,7 @@ const resharding: Directed = {
       stage.set(key, { at: [primary] });
       polls.release();
       stage.runFor(verdictMs);
-      stage.eventually("a healthy cluster", () => stage.isWhole() && tracker.has(key));
+      stage.eventually("a healthy cluster", () => stage.isHealthy() && tracker.has(key));
     }
     tracker.stop();
   },

@@ -24,7 +24,7 @@ function install(stage: Stage, node: SimNode, release: PeerFacts): void {
   stage.eventually(`the end of ${node.id}'s process`, () => node.running === undefined);
   node.release = release;
   node.boot();
-  stage.eventually(`${node.id} back in service`, () => stage.isWhole());
+  stage.eventually(`${node.id} back in service`, () => stage.isHealthy());
 }
 
 /** Asks for the next version, and does not wait for it. */
@@ -77,7 +77,7 @@ const missing: Directed = {
     stage.kill(third);
     stage.runFor(2 * raisedMsMax);
     third.boot();
-    stage.eventually("the old release among them", () => stage.isWhole());
+    stage.eventually("the old release among them", () => stage.isHealthy());
     stage.demand(version(stage) === 1, "I4", "the version rose without a node");
   },
 };
@@ -86,7 +86,7 @@ const missing: Directed = {
  * While the entry that raises the version is in flight, a node downgrades to the first release. It
  * must not get the entry, which it would skip; the others continue without it.
  */
-const goesBack: Directed = {
+const downgrade: Directed = {
   name: "upgrade-meets-who-goes-back",
   rule: "§2 cluster version: no node receives entries that it cannot decode ⚑",
   knobs: { release: holding },
@@ -127,9 +127,9 @@ const withdrawn: Directed = {
     }
     held.stop();
     for (const node of others) node.boot();
-    stage.eventually("a healthy cluster of version 1", () => stage.isWhole());
+    stage.eventually("a healthy cluster of version 1", () => stage.isHealthy());
     stage.demand(version(stage) === 1, "I4", "the version rose without a majority");
   },
 };
 
-export const upgradeScenarios: readonly Directed[] = [oneByOne, missing, goesBack, withdrawn];
+export const upgradeScenarios: readonly Directed[] = [oneByOne, missing, downgrade, withdrawn];

@@ -5,8 +5,8 @@
 import type { DataRequest } from "../../../src/model/data-request.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";
-import { answerText, call, getRequest, setRequest } from "./parts.js";
-import { takeStale, threeRegions } from "./regions.js";
+import { call, getRequest, setRequest, statusText } from "./parts.js";
+import { staleReadStatus, threeRegions } from "./regions.js";
 import type { Stage } from "./stage.js";
 
 /** The cells that a script checks, quoted from the documentation. */
@@ -19,7 +19,7 @@ export type Cells = {
 };
 
 /** A scenario, and the table cells that it checks. */
-type Play = Omit<Directed, "rule"> & { readonly cells: Cells };
+type TableCase = Omit<Directed, "rule"> & { readonly cells: Cells };
 
 const untilBound = "local in `us`, up to the staleness bound";
 
@@ -34,8 +34,8 @@ function fill(stage: Stage): ReadonlyMap<string, string> {
 
 function requireValues(stage: Stage, values: ReadonlyMap<string, string>, at?: SimNode[]): void {
   for (const [key, value] of values) {
-    const answer = stage.get(key, at === undefined ? {} : { at });
-    stage.demand(answer === value, "I10", `${key} was ${value} and is ${answer}`);
+    const actual = stage.get(key, at === undefined ? {} : { at });
+    stage.demand(actual === value, "I10", `${key} was ${value} and is ${actual}`);
   }
 }
 
@@ -46,7 +46,7 @@ const areServed = (stage: Stage, nodes: readonly SimNode[]): boolean =>
 function requireReadsUntilBound(stage: Stage, nodes: readonly SimNode[], key: string): void {
   const read = (node: SimNode, maxStalenessMs: number): string => {
     const request = { ...getRequest(key), readMode: "bounded", maxStalenessMs } as DataRequest;
-    return answerText(call(stage, node, request));
+    return statusText(call(stage, node, request));
   };
   for (const node of nodes) {
     const [old, fresh] = [read(node, 60_000), read(node, 1000)];
@@ -65,8 +65,8 @@ function withoutUs(stage: Stage, others: readonly SimNode[]): void {
   for (const end = stage.now + 4500; stage.now < end; stage.runFor(100)) {
     for (const readMode of ["bounded", "any"] as const) {
       const request = { ...getRequest(first), readMode, maxStalenessMs: 60_000 } as DataRequest;
-      const answers = us.map((node) => answerText(call(stage, node, request)));
-      const areHits = answers.every((answer) => answer === "HIT");
+      const answers = us.map((node) => statusText(call(stage, node, request)));
+      const areHits = answers.every((actual) => actual === "HIT");
       stage.demand(areHits, "I22", `reads in mode ${readMode} ended as ${answers}`);
     }
   }
@@ -76,17 +76,17 @@ function withoutUs(stage: Stage, others: readonly SimNode[]): void {
     for (const key of values.keys()) values.set(key, stage.set(key, { at: home }));
     stage.runFor(3000);
   }
-  stage.mend(us, others);
+  stage.reconnect(us, others);
   const readsUpdate = () =>
     us.every((node) => {
       const request = { ...getRequest(first), readMode: "bounded", maxStalenessMs: 800 };
-      return answerText(call(stage, node, request as DataRequest)) === "HIT";
+      return statusText(call(stage, node, request as DataRequest)) === "HIT";
     });
   stage.eventually("new values near by", readsUpdate, 20_000);
   requireValues(stage, values);
 }
 
-const link: Play = {
+const link: TableCase = {
   name: "what-fails-link",
   cells: {
     fails: "the link between `eu` and `us`, while `ap` reaches both and is not a witness",
@@ -99,7 +99,7 @@ const link: Play = {
   script: (stage) => withoutUs(stage, stage.region("eu")),
 };
 
-const abroad: Play = {
+const abroad: TableCase = {
   name: "what-fails-us",
   cells: { ...link.cells, fails: "`us`" },
   knobs: threeRegions(),
@@ -112,7 +112,7 @@ const withWitness = threeRegions({ survive: "region", regionPatienceMs: 4000 }, 
 /** Home times out waiting for `us`, which keeps its items. Returns the value that only home has. */
 function continueWithoutRegion(stage: Stage, key: string): string {
   stage.cut(stage.region("us"), stage.region("eu"));
-  const write = () => answerText(call(stage, stage.primary(0), setRequest(key, stage.value())));
+  const write = () => statusText(call(stage, stage.primary(0), setRequest(key, stage.value())));
   stage.runFor(3500);
   const early = write();
   stage.demand(early === "NOT_ENOUGH_REPLICAS", "I10", `a write to one region ended ${early}`);
@@ -121,7 +121,7 @@ function continueWithoutRegion(stage: Stage, key: string): string {
   return stage.set(key);
 }
 
-const alone: Play = {
+const alone: TableCase = {
   name: "what-fails-us-of-two",
   cells: {
     fails: oneLeft,
@@ -134,20 +134,20 @@ const alone: Play = {
     const [key = ""] = fill(stage).keys();
     const value = continueWithoutRegion(stage, key);
     for (const region of ["eu", "ap"]) {
-      const answer = stage.get(key, { at: stage.region(region) });
-      stage.demand(answer === value, "I22", `${region} finds ${answer}, not ${value}`);
+      const actual = stage.get(key, { at: stage.region(region) });
+      stage.demand(actual === value, "I22", `${region} finds ${actual}, not ${value}`);
     }
     requireReadsUntilBound(stage, stage.region("us"), key);
-    stage.mend(stage.region("us"), stage.region("eu"));
-    const isWhole = () => stage.cluster.control.newest.settings.leftOut === "";
-    stage.eventually("two regions", isWhole, 30_000);
+    stage.reconnect(stage.region("us"), stage.region("eu"));
+    const hasRejoined = () => stage.cluster.control.newest.settings.leftOut === "";
+    stage.eventually("two regions", hasRejoined, 30_000);
     for (const node of stage.region("eu")) stage.kill(node);
     stage.eventually("primaries in us", () => areServed(stage, stage.region("us")), 15_000);
     requireValues(stage, new Map([[key, value]]), stage.region("us"));
   },
 };
 
-const lostMeanwhile: Play = {
+const lostMeanwhile: TableCase = {
   name: "what-fails-eu-after-us",
   cells: { fails: oneLeft, lost: "none, unless `eu` is lost before `us` has caught up" },
   knobs: withWitness,
@@ -156,18 +156,18 @@ const lostMeanwhile: Play = {
     continueWithoutRegion(stage, key);
     const us = stage.region("us");
     for (const to of us) stage.drop({ to, kind: "replication" });
-    stage.mend(us, stage.region("eu"));
+    stage.reconnect(us, stage.region("eu"));
     stage.runFor(3000);
     for (const node of stage.region("eu")) stage.kill(node);
     stage.runFor(15_000);
     for (const node of us) {
-      const answer = answerText(call(stage, node, getRequest(key)));
-      stage.demand(answer !== "HIT", "I10", `${node.id} has an older value than was acknowledged`);
+      const actual = statusText(call(stage, node, getRequest(key)));
+      stage.demand(actual !== "HIT", "I10", `${node.id} has an older value than was acknowledged`);
     }
   },
 };
 
-const briefly: Play = {
+const briefly: TableCase = {
   name: "what-fails-eu-briefly",
   cells: {
     fails: "`eu`, for less than `region_patience`",
@@ -191,7 +191,7 @@ const briefly: Play = {
       stage.runFor(2000);
     }
     for (const node of home) {
-      stage.mend([node], others);
+      stage.reconnect([node], others);
       stage.runFor(500);
     }
     stage.eventually("home", () => areServed(stage, home), 20_000);
@@ -211,33 +211,33 @@ function loseHome(stage: Stage): ReadonlyMap<string, string> {
   return values;
 }
 
-const empty: Play = {
+const empty: TableCase = {
   name: "what-fails-eu-cold",
   cells: { fails: gone, serves: successors, lost: "all items, or the latest writes" },
   knobs: threeRegions({ regionPatienceMs: 3000, onHomeLost: "cold" }),
   script(stage) {
     for (const [shard, key] of [...loseHome(stage).keys()].entries()) {
-      const answer = takeStale(stage, shard, key);
-      stage.demand(answer !== "HIT" && answer !== "STALE", "I22", `${key} is ${answer}`);
+      const actual = staleReadStatus(stage, shard, key);
+      stage.demand(actual !== "HIT" && actual !== "STALE", "I22", `${key} is ${actual}`);
       stage.set(key, { at: stage.others(...stage.region("eu")) });
     }
   },
 };
 
-const fromReplicas: Play = {
+const fromReplicas: TableCase = {
   name: "what-fails-eu-stale",
   cells: { fails: gone, serves: successors, reads: "other regions; old items count as stale" },
   knobs: threeRegions({ regionPatienceMs: 3000, onHomeLost: "stale" }),
   script(stage) {
     const [key = ""] = loseHome(stage).keys();
-    const answer = stage.get(key, { at: stage.others(...stage.region("eu")) });
-    stage.demand(answer === undefined, "I23", `a plain read finds ${answer}`);
-    const old = takeStale(stage, 0, key);
+    const actual = stage.get(key, { at: stage.others(...stage.region("eu")) });
+    stage.demand(actual === undefined, "I23", `a plain read finds ${actual}`);
+    const old = staleReadStatus(stage, 0, key);
     stage.demand(old === "STALE", "I22", `a stale read gets ${old}`);
   },
 };
 
-const givenUp: Play = {
+const givenUp: TableCase = {
   name: "what-fails-eu-given-up",
   cells: { fails: gone, cure: "to fail over sooner, `cachectl region home us --lost`" },
   knobs: threeRegions({ onHomeLost: "stale" }),
@@ -253,7 +253,7 @@ const givenUp: Play = {
   },
 };
 
-const survived: Play = {
+const survived: TableCase = {
   name: "what-fails-eu-survived",
   cells: {
     fails: "`eu`, with `survive=region`",
@@ -275,7 +275,7 @@ const survived: Play = {
   },
 };
 
-export const plays: readonly Play[] = [
+export const tableCases: readonly TableCase[] = [
   link,
   abroad,
   alone,
@@ -287,7 +287,7 @@ export const plays: readonly Play[] = [
   survived,
 ];
 
-export const whatFailsScenarios: readonly Directed[] = plays.map(({ cells, ...play }) => ({
-  ...play,
+export const whatFailsScenarios: readonly Directed[] = tableCases.map(({ cells, ...scenario }) => ({
+  ...scenario,
   rule: `§13 when ${cells.fails} fails: ${Object.values(cells).slice(1).join("; ")}`,
 }));

@@ -10,7 +10,7 @@ import type { RunningNode, SimNode } from "../../world/sim/sim-node.js";
 import { SimTable } from "../../world/sim/sim-table.js";
 import type { Directed } from "./directed.js";
 import { merge } from "./merges.js";
-import { castOf, castWithoutLeader, comeBack, depose, setRequest, settle } from "./parts.js";
+import { depose, pickRoles, rejoin, rolesOffLeader, setRequest, settle } from "./parts.js";
 import { stopAll } from "./restarts.js";
 import type { Stage } from "./stage.js";
 
@@ -19,7 +19,7 @@ const config = { origin: "read_through", write_policy: "write_behind", max_bytes
 const writeMs = 3000;
 
 /** A database table behind the cluster, with an origin worker on each node. */
-class Shop {
+class OriginFixture {
   readonly table: SimTable;
   /** Whether workers run flushes. Loads always run. */
   isOpen = true;
@@ -32,10 +32,10 @@ class Shop {
     this.#stage = stage;
     this.table = new SimTable(stage.cluster.scheduler);
     stage.until("version 2", () => stage.cluster.control.newest.clusterVersion >= 2);
-    const isMade = stage.admin(stage.node(1), "a namespace", (admin, options, done) => {
+    const isCreated = stage.admin(stage.node(1), "a namespace", (admin, options, done) => {
       admin.createNamespace({ name: namespace, config }, options, done);
     });
-    stage.assume(isMade, "there is a namespace");
+    stage.assume(isCreated, "there is a namespace");
     this.connect();
     // Its origin is fenced, so that increments need not wait.
     stage.runFor(500);
@@ -50,42 +50,46 @@ class Shop {
 
   /** Starts a request at a node. The returned object receives the response. */
   begin(request: DataRequest, at: SimNode): { answer: Executed | undefined } {
-    const asked: { answer: Executed | undefined } = { answer: undefined };
+    const pending: { answer: Executed | undefined } = { answer: undefined };
     const { cache, clock, process } = this.#stage.running(at);
     this.connect();
     process.run("client", () => {
       const options = { deadline: after(clock.now(), writeMs), mayForward: true, epoch: 0 };
       cache.execute(request, options, (executed) => {
-        asked.answer = executed;
+        pending.answer = executed;
       });
     });
-    return asked;
+    return pending;
   }
 
   /** Runs a request. Returns undefined if its node died or did not respond in time. */
-  ask(request: DataRequest, at?: SimNode): Executed | undefined {
+  execute(request: DataRequest, at?: SimNode): Executed | undefined {
     const stage = this.#stage;
     const running = stage.others().filter((node) => node.running !== undefined);
-    const asked = this.begin(request, at ?? stage.cluster.random.pick(running));
+    const pending = this.begin(request, at ?? stage.cluster.random.pick(running));
     const end = stage.now + writeMs + 500;
-    while (asked.answer === undefined && stage.now < end) stage.runFor(1);
-    return asked.answer;
+    while (pending.answer === undefined && stage.now < end) stage.runFor(1);
+    return pending.answer;
   }
 
   write(key: string, value: string, at?: SimNode): void {
-    const written = this.ask(setRequest(key, value, { namespace }), at);
-    this.#stage.demand(written?.ok === true, "I22", `the set of ${key} fails: ${why(written)}`);
+    const written = this.execute(setRequest(key, value, { namespace }), at);
+    this.#stage.demand(
+      written?.ok === true,
+      "I22",
+      `the set of ${key} fails: ${outcomeText(written)}`,
+    );
   }
 
   /** The value that a client reads. */
   read(key: string): string | undefined {
     const request = { kind: "get", namespace, key: utf8(key), readMode: undefined } as const;
     for (let tries = 0; ; tries++) {
-      const read = this.ask(request);
+      const read = this.execute(request);
       if (read?.ok && read.reply.kind === "get") {
         return read.reply.status === "HIT" ? fromUtf8(read.reply.value) : undefined;
       }
-      this.#stage.demand(tries < 20, "I22", `${key} cannot be read: ${why(read)}`);
+      this.#stage.demand(tries < 20, "I22", `${key} cannot be read: ${outcomeText(read)}`);
       this.#stage.runFor(100);
     }
   }
@@ -104,10 +108,10 @@ class Shop {
   }
 
   /** Checks that the table has every write, and that the cache agrees. */
-  judge(key: string, isRight: (row: string | undefined) => boolean): void {
+  check(key: string, isExpected: (row: string | undefined) => boolean): void {
     this.catchUp();
     const [row, cached] = [this.row(key), this.read(key)];
-    this.#stage.demand(isRight(row), "I26", `the table has ${row} of ${key}`);
+    this.#stage.demand(isExpected(row), "I26", `the table has ${row} of ${key}`);
     this.#stage.demand(
       row === cached,
       "I26",
@@ -133,11 +137,11 @@ class Shop {
     const { scheduler, random } = this.#stage.cluster;
     const run = (work: () => void): void => process.run("client", work);
     let isDead = false;
-    const link = workers.join((given) => {
-      this.#perform(given, (end) => {
+    const link = workers.join((assigned) => {
+      this.#perform(assigned, (end) => {
         if (isDead) return;
         isDead = random.chance(this.lossChance);
-        if (!isDead) run(() => link.ended(given.id, end));
+        if (!isDead) run(() => link.ended(assigned.id, end));
         else {
           run(() => link.close());
           scheduler.after(20, () => run(() => this.#join(workers, process)));
@@ -149,13 +153,13 @@ class Shop {
   }
 
   #perform(
-    given: AssignedTask,
+    assigned: AssignedTask,
     done: (end: Parameters<ReturnType<OriginWorkers["join"]>["ended"]>[1]) => void,
   ): void {
     const { scheduler, random } = this.#stage.cluster;
-    const { task } = given;
+    const { task } = assigned;
     if (task.kind === "flush" && !this.isOpen) {
-      scheduler.after(20, () => this.#perform(given, done));
+      scheduler.after(20, () => this.#perform(assigned, done));
     } else if (task.kind === "flush") {
       this.table.flush(task.parts, (flushed) => done({ kind: "flushed", ...flushed }));
     } else if (task.kind === "load") {
@@ -168,7 +172,7 @@ class Shop {
   }
 }
 
-function why(executed: Executed | undefined): string {
+function outcomeText(executed: Executed | undefined): string {
   if (executed === undefined) return "no answer";
   return executed.ok ? executed.reply.kind : `${executed.error.code} ${executed.error.message}`;
 }
@@ -177,17 +181,17 @@ const lostWrite: Directed = {
   name: "behind-lost-write",
   rule: "PROTOCOL §14 a batch is sent once all in-sync replicas have its record",
   script(stage) {
-    const shop = new Shop(stage);
-    const cast = castOf(stage);
+    const db = new OriginFixture(stage);
+    const cast = pickRoles(stage);
     const key = stage.keyIn(cast.shard);
-    shop.write(key, "old");
-    shop.catchUp();
+    db.write(key, "old");
+    db.catchUp();
     settle(stage);
     const next = depose(stage, cast, () => {
-      shop.begin(setRequest(key, "lost", { namespace }), cast.primary);
+      db.begin(setRequest(key, "lost", { namespace }), cast.primary);
     });
-    comeBack(stage, cast, next);
-    shop.judge(key, (row) => row === "old");
+    rejoin(stage, cast, next);
+    db.check(key, (row) => row === "old");
   },
 };
 
@@ -195,13 +199,13 @@ const changedMeanwhile: Directed = {
   name: "behind-changed-meanwhile",
   rule: "PROTOCOL §14 a flush cleans only the version that it wrote",
   script(stage) {
-    const shop = new Shop(stage);
-    const key = stage.keyIn(castOf(stage).shard);
-    shop.table.lateMs = 300;
-    shop.write(key, "first");
-    stage.until("a transaction", () => shop.table.running > 0);
-    shop.write(key, "second");
-    shop.judge(key, (row) => row === "second");
+    const db = new OriginFixture(stage);
+    const key = stage.keyIn(pickRoles(stage).shard);
+    db.table.lateMs = 300;
+    db.write(key, "first");
+    stage.until("a transaction", () => db.table.running > 0);
+    db.write(key, "second");
+    db.check(key, (row) => row === "second");
   },
 };
 
@@ -209,41 +213,41 @@ const lateTransaction: Directed = {
   name: "behind-late-transaction",
   rule: "PROTOCOL §14 a delayed batch never overwrites a newer one",
   script(stage) {
-    const shop = new Shop(stage);
-    const { shard, primary } = castOf(stage);
+    const db = new OriginFixture(stage);
+    const { shard, primary } = pickRoles(stage);
     const key = stage.keyIn(shard);
     settle(stage);
-    shop.table.lateMs = 6000;
-    shop.write(key, "first");
-    stage.until("a transaction", () => shop.table.running > 0);
-    shop.table.lateMs = 1;
+    db.table.lateMs = 6000;
+    db.write(key, "first");
+    stage.until("a transaction", () => db.table.running > 0);
+    db.table.lateMs = 1;
     stage.kill(primary);
     stage.eventually("a successor", () => stage.cluster.primaryOf(shard) !== primary);
-    shop.write(key, "second", stage.others(primary)[0]);
-    shop.judge(key, (row) => row === "second");
+    db.write(key, "second", stage.others(primary)[0]);
+    db.check(key, (row) => row === "second");
   },
 };
 
-const newLife: Directed = {
+const coldStart: Directed = {
   name: "behind-cold-start",
   rule: "PROTOCOL §14 a value loaded before the fence was set may be outdated",
   script(stage) {
-    const shop = new Shop(stage);
-    const key = stage.keyIn(castOf(stage).shard);
-    shop.write(key, "old");
-    shop.catchUp();
-    shop.table.lateMs = 15_000;
-    shop.write(key, "late");
-    stage.until("a transaction", () => shop.table.running > 0);
-    shop.isOpen = false;
+    const db = new OriginFixture(stage);
+    const key = stage.keyIn(pickRoles(stage).shard);
+    db.write(key, "old");
+    db.catchUp();
+    db.table.lateMs = 15_000;
+    db.write(key, "late");
+    stage.until("a transaction", () => db.table.running > 0);
+    db.isOpen = false;
     const nodes = stage.others();
     for (const node of nodes) stage.kill(node);
     for (const node of nodes) node.boot();
-    stage.eventually("a healthy cluster", () => stage.isWhole());
-    shop.table.lateMs = 1;
-    stage.assume(shop.read(key) === "old", "a reader loads the row from before");
-    stage.until("the end of the transaction", () => shop.table.running === 0);
-    shop.isOpen = true;
+    stage.eventually("a healthy cluster", () => stage.isHealthy());
+    db.table.lateMs = 1;
+    stage.assume(db.read(key) === "old", "a reader loads the row from before");
+    stage.until("the end of the transaction", () => db.table.running === 0);
+    db.isOpen = true;
     const { id } = stage.cluster.control.newest.namespaces.get(namespace) ?? {};
     stage.eventually("a fence", () => {
       const { shards } = stage.cluster.control.newest;
@@ -252,7 +256,7 @@ const newLife: Directed = {
         return id !== undefined && replica?.store.isFenced(id) === true;
       });
     });
-    shop.judge(key, (row) => row === "late");
+    db.check(key, (row) => row === "late");
   },
 };
 
@@ -261,18 +265,18 @@ const awaitedReplicas: Directed = {
   rule: "PROTOCOL §14 a shard that may have dirty items is never reset automatically",
   knobs: { nodes: 4, voters: 1, shards: 8 },
   script(stage) {
-    const shop = new Shop(stage);
-    const { shard, primary, backups } = castWithoutLeader(stage);
+    const db = new OriginFixture(stage);
+    const { shard, primary, backups } = rolesOffLeader(stage);
     const key = stage.keyIn(shard);
-    shop.isOpen = false;
-    shop.write(key, "only here");
+    db.isOpen = false;
+    db.write(key, "only here");
     settle(stage);
     for (const node of [primary, ...backups]) stage.pause(node);
     stage.runFor(stage.settings.coldAfterMs + 3000);
     for (const node of [primary, ...backups]) stage.resume(node);
     stage.eventually("a primary", () => stage.serves(stage.primary(shard), shard));
-    shop.isOpen = true;
-    shop.judge(key, (row) => row === "only here");
+    db.isOpen = true;
+    db.check(key, (row) => row === "only here");
   },
 };
 
@@ -280,26 +284,26 @@ const restarted: Directed = {
   name: "behind-restart",
   rule: "PROTOCOL §14 dirty items outlive a stop of the whole cluster and a split",
   script(stage) {
-    const shop = new Shop(stage);
-    const { shard } = castOf(stage);
+    const db = new OriginFixture(stage);
+    const { shard } = pickRoles(stage);
     const keys = ["a", "b", "c", "d"].map((prefix) => stage.keyIn(shard, prefix));
-    for (const key of keys) shop.write(key, "old");
-    shop.catchUp();
-    shop.isOpen = false;
-    for (const key of keys) shop.write(key, "new");
+    for (const key of keys) db.write(key, "old");
+    db.catchUp();
+    db.isOpen = false;
+    for (const key of keys) db.write(key, "new");
     const { length } = stage.cluster.control.newest.shards;
     stage.split(shard);
     stage.eventually("a split", () => stage.cluster.control.newest.shards.length > length);
-    stage.eventually("a healthy cluster", () => stage.isWhole());
+    stage.eventually("a healthy cluster", () => stage.isHealthy());
     stopAll(stage);
     stage.runFor(1000);
     stage.cluster.bootAll();
-    stage.eventually("a healthy cluster", () => stage.isWhole());
+    stage.eventually("a healthy cluster", () => stage.isHealthy());
     for (const key of keys) {
-      stage.demand(shop.read(key) === "new", "I26", `the cache has lost the change of ${key}`);
+      stage.demand(db.read(key) === "new", "I26", `the cache has lost the change of ${key}`);
     }
-    shop.isOpen = true;
-    for (const key of keys) shop.judge(key, (row) => row === "new");
+    db.isOpen = true;
+    for (const key of keys) db.check(key, (row) => row === "new");
   },
 };
 
@@ -307,18 +311,18 @@ const merged: Directed = {
   name: "behind-merge",
   rule: "PROTOCOL §14 dirty items of merged shards reach their origin",
   script(stage) {
-    const shop = new Shop(stage);
+    const db = new OriginFixture(stage);
     const keys = [0, 1, 2].map((shard) => stage.keyIn(shard));
-    for (const key of keys) shop.write(key, "old");
-    shop.catchUp();
-    shop.isOpen = false;
-    for (const key of keys) shop.write(key, "new");
+    for (const key of keys) db.write(key, "old");
+    db.catchUp();
+    db.isOpen = false;
+    for (const key of keys) db.write(key, "new");
     merge(stage);
     for (const key of keys) {
-      stage.demand(shop.read(key) === "new", "I26", `the cache has lost the change of ${key}`);
+      stage.demand(db.read(key) === "new", "I26", `the cache has lost the change of ${key}`);
     }
-    shop.isOpen = true;
-    for (const key of keys) shop.judge(key, (row) => row === "new");
+    db.isOpen = true;
+    for (const key of keys) db.check(key, (row) => row === "new");
   },
 };
 
@@ -326,22 +330,22 @@ const oldFiles: Directed = {
   name: "behind-old-files",
   rule: "PROTOCOL §14 dirty items in a restored backup are not written again",
   script(stage) {
-    const shop = new Shop(stage);
-    const key = stage.keyIn(castOf(stage).shard);
-    shop.isOpen = false;
-    shop.write(key, "old");
+    const db = new OriginFixture(stage);
+    const key = stage.keyIn(pickRoles(stage).shard);
+    db.isOpen = false;
+    db.write(key, "old");
     stopAll(stage);
     const putBack = stage.others().map(({ disk }) => disk.copyCheckpoint());
     stage.cluster.bootAll();
-    stage.eventually("a healthy cluster", () => stage.isWhole());
-    shop.isOpen = true;
-    shop.write(key, "new");
-    shop.catchUp();
+    stage.eventually("a healthy cluster", () => stage.isHealthy());
+    db.isOpen = true;
+    db.write(key, "new");
+    db.catchUp();
     for (const node of stage.others()) stage.kill(node);
     for (const put of putBack) put();
     stage.cluster.bootAll();
-    stage.eventually("a healthy cluster", () => stage.isWhole());
-    shop.judge(key, (row) => row === "new");
+    stage.eventually("a healthy cluster", () => stage.isHealthy());
+    db.check(key, (row) => row === "new");
   },
 };
 
@@ -350,30 +354,30 @@ const storm: Directed = {
   name: "behind-storm",
   rule: "I26 the table gets every acknowledged write, in order, despite crashes and delays",
   script(stage) {
-    const shop = new Shop(stage);
+    const db = new OriginFixture(stage);
     const { random } = stage.cluster;
-    shop.lossChance = random.pick([0, 0.1, 0.3]);
+    db.lossChance = random.pick([0, 0.1, 0.3]);
     const keys = ["a", "b", "c", "d"].map((prefix) => stage.keyIn(random.between(0, 2), prefix));
-    const sure = new Map<string, string | undefined>();
+    const acked = new Map<string, string | undefined>();
     const possible = new Map<string, Set<string | undefined>>();
     const counts = { sure: 0, possible: 0 };
     const counter = stage.keyIn(0, "counter");
     for (let turn = 0; turn < 40; turn++) {
-      shop.table.lateMs = random.pick([1, 1, 20, 300, 2000]);
+      db.table.lateMs = random.pick([1, 1, 20, 300, 2000]);
       const key = random.pick(keys);
       const value = random.chance(0.2) ? undefined : stage.value();
       const request: DataRequest =
         value === undefined
           ? { kind: "delete", namespace, key: utf8(key) }
           : setRequest(key, value, { namespace });
-      const written = shop.ask(request);
-      if (written?.ok) sure.set(key, value);
+      const written = db.execute(request);
+      if (written?.ok) acked.set(key, value);
       else if (written?.error.outcome !== "refused") {
         possible.set(key, (possible.get(key) ?? new Set()).add(value));
       }
       const terms = { ttl: "default", writeConcern: undefined, identity: undefined } as const;
       const change = { kind: "increment", delta: 1, initial: 0, ...terms } as const;
-      const added = shop.ask({ ...change, namespace, key: utf8(counter) });
+      const added = db.execute({ ...change, namespace, key: utf8(counter) });
       if (added?.ok) counts.sure++;
       else if (added?.error.outcome !== "refused") counts.possible++;
       if (random.chance(0.15)) {
@@ -382,16 +386,16 @@ const storm: Directed = {
         stage.runFor(random.float() * 1500);
         node.boot();
         // If all replicas were killed, the loss would be recorded, and nothing promised.
-        stage.eventually("a healthy cluster", () => stage.isWhole());
+        stage.eventually("a healthy cluster", () => stage.isHealthy());
       } else stage.runFor(random.float() * 200);
     }
-    shop.table.lateMs = 1;
-    shop.lossChance = 0;
+    db.table.lateMs = 1;
+    db.lossChance = 0;
     for (const key of keys) {
       const others = possible.get(key) ?? new Set();
-      shop.judge(key, (row) => row === sure.get(key) || others.has(row));
+      db.check(key, (row) => row === acked.get(key) || others.has(row));
     }
-    shop.judge(counter, (row) => {
+    db.check(counter, (row) => {
       const sum = Number(row ?? 0);
       return sum >= counts.sure && sum <= counts.sure + counts.possible;
     });
@@ -402,7 +406,7 @@ export const writeBehindScenarios: readonly Directed[] = [
   lostWrite,
   changedMeanwhile,
   lateTransaction,
-  newLife,
+  coldStart,
   awaitedReplicas,
   restarted,
   merged,

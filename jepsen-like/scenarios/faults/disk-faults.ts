@@ -1,17 +1,17 @@
 // Faults of disks: hanging, slow, full, with flipped bits, and crashes in the middle of a write.
 
 import type { SimNode } from "../../world/sim/sim-node.js";
-import { type Begun, type FaultContext, nothingToUndo } from "./fault.js";
+import { type FaultContext, type Injected, nothingToUndo } from "./fault.js";
 
 /** Disk writes hang for a while. */
-export function hangDisk({ duration }: FaultContext, node: SimNode | undefined): Begun {
+export function hangDisk({ duration }: FaultContext, node: SimNode | undefined): Injected {
   if (node === undefined) return undefined;
   node.disk.hang(duration);
   return { whom: node.id, undo: nothingToUndo };
 }
 
 /** Every write takes longer. */
-export function slowDisk(context: FaultContext, node: SimNode | undefined): Begun {
+export function slowDisk(context: FaultContext, node: SimNode | undefined): Injected {
   if (node === undefined) return undefined;
   const extraMs = context.random.pick([5, 40, 150]);
   node.disk.slow(extraMs);
@@ -19,7 +19,7 @@ export function slowDisk(context: FaultContext, node: SimNode | undefined): Begu
 }
 
 /** No write succeeds: the process must exit, and can restart only once there is free space. */
-export function fillDisk(_context: FaultContext, node: SimNode | undefined): Begun {
+export function fillDisk(_context: FaultContext, node: SimNode | undefined): Injected {
   if (node?.running === undefined) return undefined;
   node.disk.fill(true);
   return {
@@ -41,25 +41,25 @@ export function crashInWrite(
   { cluster, random }: FaultContext,
   node: SimNode | undefined,
   outcome: "lost" | "torn",
-): Begun {
+): Injected {
   if (node?.running === undefined) return undefined;
-  let over = false;
+  let ended = false;
   const until = cluster.now + writeAwaitedMs;
   const crash = (): void => {
-    if (!over) node.kill(outcome);
+    if (!ended) node.kill(outcome);
   };
-  const look = (): void => {
-    if (over || cluster.now > until) return;
+  const poll = (): void => {
+    if (ended || cluster.now > until) return;
     if (node.disk.writing) {
       node.disk.hang(hangsMs);
       cluster.scheduler.after(random.float() * hangsMs, crash);
-    } else cluster.scheduler.after(pollMs, look);
+    } else cluster.scheduler.after(pollMs, poll);
   };
-  look();
+  poll();
   return {
     whom: node.id,
     undo: () => {
-      over = true;
+      ended = true;
       node.boot();
     },
   };
@@ -69,7 +69,7 @@ export function crashInWrite(
  * A bit of the stored log flips while the process is down: it must refuse to start. The disk is
  * repaired at the end.
  */
-export function flipBit(_context: FaultContext, node: SimNode | undefined): Begun {
+export function flipBit(_context: FaultContext, node: SimNode | undefined): Injected {
   if (node?.running === undefined) return undefined;
   node.kill();
   const flipped = node.disk.flipBit();

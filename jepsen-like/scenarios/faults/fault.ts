@@ -15,7 +15,7 @@ export type FaultContext = {
 };
 
 /** The victim, and how to end the fault. */
-export type Struck = {
+export type ActiveFault = {
   readonly whom: string;
   readonly undo: () => void;
   /** Overrides the plan's duration, in simulator milliseconds. */
@@ -25,10 +25,10 @@ export type Struck = {
 };
 
 /** Undefined if there was no suitable victim. */
-export type Begun = Struck | undefined;
+export type Injected = ActiveFault | undefined;
 
 /** Injects a fault. */
-export type Fault = (context: FaultContext) => Begun;
+export type Fault = (context: FaultContext) => Injected;
 
 /** For faults that need no cleanup. */
 export const nothingToUndo = (): void => undefined;

@@ -5,19 +5,21 @@ import { instant } from "../../../src/base/time.js";
 import type { HandOverRecord } from "../../../src/control/state/operation.js";
 import type { SimCluster } from "../../world/sim/sim-cluster.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
-import { anyNode, type Begun, type FaultContext, nothingToUndo, somePrimary } from "./fault.js";
+import { anyNode, type FaultContext, type Injected, nothingToUndo, somePrimary } from "./fault.js";
 import { pause } from "./process-faults.js";
 
 /** The phases of a handover, in order, as an observer can distinguish them. */
 export type HandOverPhase = "begun" | "draining" | "released" | "transferred";
 
 /** Asks for a handover of a shard. */
-export function handOver(context: FaultContext): Begun {
+export function handOver(context: FaultContext): Injected {
   const shard = context.random.between(0, context.cluster.shardCount - 1);
-  return ask(context, shard) ? { whom: `shard ${shard}`, undo: nothingToUndo } : undefined;
+  return requestHandOver(context, shard)
+    ? { whom: `shard ${shard}`, undo: nothingToUndo }
+    : undefined;
 }
 
-function ask(context: FaultContext, shard: number): boolean {
+function requestHandOver(context: FaultContext, shard: number): boolean {
   const listener = anyNode(context).running;
   if (listener === undefined) return false;
   listener.process.run("client", () => {
@@ -35,8 +37,8 @@ function ask(context: FaultContext, shard: number): boolean {
 /** Begins a handover, and a few steps later a fault hits one of the nodes involved. */
 export function soonAfterHandOver(
   context: FaultContext,
-  strike: (node: SimNode | undefined) => Begun,
-): Begun {
+  inject: (node: SimNode | undefined) => Injected,
+): Injected {
   const { cluster, random } = context;
   const begun = handOver(context);
   if (begun === undefined) return undefined;
@@ -47,7 +49,7 @@ export function soonAfterHandOver(
       () => somePrimary(context),
       () => anyNode(context),
     ]);
-    delayedFault.strike(() => strike(whom()));
+    delayedFault.inject(() => inject(whom()));
   });
   return { whom: begun.whom, undo: () => delayedFault.end() };
 }
@@ -58,28 +60,28 @@ const pollMs = 0.5;
 const phaseAwaitedMs = 1200;
 
 /** Begins a handover and pauses one of its nodes exactly in a given phase. */
-export function pauseInPhase(context: FaultContext, phase: HandOverPhase): Begun {
+export function pauseInPhase(context: FaultContext, phase: HandOverPhase): Injected {
   const { cluster, random } = context;
   const shard = random.between(0, cluster.shardCount - 1);
   const from = cluster.primaryOf(shard);
   const before = cluster.control.newest.operationsBegun;
-  if (from === undefined || !ask(context, shard)) return undefined;
+  if (from === undefined || !requestHandOver(context, shard)) return undefined;
   const delayedFault = new DelayedFault(cluster);
   const until = cluster.now + phaseAwaitedMs;
-  const look = (): void => {
-    if (delayedFault.over || cluster.now > until) return;
+  const poll = (): void => {
+    if (delayedFault.ended || cluster.now > until) return;
     const operation = operationAfter(cluster, before, shard);
     if (operation === undefined || phaseOf(operation, from) !== phase) {
-      cluster.scheduler.after(pollMs, look);
+      cluster.scheduler.after(pollMs, poll);
       return;
     }
     cluster.facts.phasePauses++;
     const target = cluster.nodes.get(operation.to.node);
     // There may be no leader just now.
     const whom = random.pick([() => from, () => target, () => cluster.leader()]);
-    delayedFault.strike(() => pause(context, whom()));
+    delayedFault.inject(() => pause(context, whom()));
   };
-  look();
+  poll();
   return { whom: `shard ${shard}, ${phase}`, undo: () => delayedFault.end() };
 }
 
@@ -108,26 +110,26 @@ function phaseOf(operation: HandOverRecord, from: SimNode): HandOverPhase | unde
 /** A second fault that follows later, unless the first has ended by then. */
 class DelayedFault {
   readonly #cluster: SimCluster;
-  #over = false;
+  #ended = false;
   #undo = nothingToUndo;
 
   constructor(cluster: SimCluster) {
     this.#cluster = cluster;
   }
 
-  get over(): boolean {
-    return this.#over;
+  get ended(): boolean {
+    return this.#ended;
   }
 
-  strike(begin: () => Begun): void {
-    const struck = this.#over ? undefined : begin();
-    if (struck === undefined) return;
-    this.#cluster.trace.event(this.#cluster.now, `strikes ${struck.whom}`);
-    this.#undo = () => struck.undo();
+  inject(begin: () => Injected): void {
+    const fault = this.#ended ? undefined : begin();
+    if (fault === undefined) return;
+    this.#cluster.trace.event(this.#cluster.now, `strikes ${fault.whom}`);
+    this.#undo = () => fault.undo();
   }
 
   end(): void {
-    this.#over = true;
+    this.#ended = true;
     this.#undo();
   }
 }

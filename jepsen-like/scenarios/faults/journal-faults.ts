@@ -6,10 +6,10 @@ import { recoveringNamespaces } from "../../../src/control/state/recovery-source
 import { journalModes } from "../../../src/model/settings.js";
 import type { SimCluster } from "../../world/sim/sim-cluster.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
-import { type Begun, type FaultContext, namesOf, nothingToUndo } from "./fault.js";
+import { type FaultContext, type Injected, namesOf, nothingToUndo } from "./fault.js";
 
 /** The machines lose what they have not synced, and start again one after the other. */
-export function cutPower({ cluster, random }: FaultContext, nodes: readonly SimNode[]): Begun {
+export function cutPower({ cluster, random }: FaultContext, nodes: readonly SimNode[]): Injected {
   for (const node of nodes) node.cutPower(random.pick(["lost", "random", "random"]));
   const undo = (): void => {
     const apartMs = random.pick([0, 500, 2500]);
@@ -19,7 +19,7 @@ export function cutPower({ cluster, random }: FaultContext, nodes: readonly SimN
 }
 
 /** Only the journal is affected, since the Raft log has a reserve. */
-export function breakJournal(node: SimNode | undefined, fault: "full" | "failing"): Begun {
+export function breakJournal(node: SimNode | undefined, fault: "full" | "failing"): Injected {
   if (node === undefined) return undefined;
   const { journal } = node.disk;
   journal.fault = fault;
@@ -29,13 +29,13 @@ export function breakJournal(node: SimNode | undefined, fault: "full" | "failing
   return { whom: node.id, undo };
 }
 
-export function hangJournal({ cluster, duration }: FaultContext, node: SimNode): Begun {
+export function hangJournal({ cluster, duration }: FaultContext, node: SimNode): Injected {
   node.disk.journal.hangsUntil = cluster.now + Math.min(duration, 3000);
   return { whom: node.id, undo: nothingToUndo };
 }
 
 /** A bit of the journal flips, and all processes die before a new base replaces it. */
-export function rotJournal({ cluster }: FaultContext, node: SimNode): Begun {
+export function rotJournal({ cluster }: FaultContext, node: SimNode): Injected {
   if (!node.disk.journal.flipBit()) return undefined;
   for (const one of cluster.nodes.values()) one.kill();
   acceptDamage(cluster);
@@ -60,7 +60,7 @@ export function acceptDamage(cluster: SimCluster): void {
   }
 }
 
-export function changeJournalMode({ cluster, random }: FaultContext): Begun {
+export function changeJournalMode({ cluster, random }: FaultContext): Injected {
   const running = cluster.leader()?.running;
   if (running === undefined || cluster.control.newest.clusterVersion < 4) return undefined;
   const journal = random.pick([...journalModes]);

@@ -6,8 +6,8 @@ import type { CutMode } from "../../world/sim/sim-network.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import {
   anyNode,
-  type Begun,
   type FaultContext,
+  type Injected,
   namesOf,
   nothingToUndo,
   others,
@@ -18,12 +18,12 @@ import {
 type Link = readonly [from: NodeId, to: NodeId];
 
 /** Cuts a node off from all others, not from clients. */
-export function isolate(context: FaultContext, node: SimNode | undefined): Begun {
+export function isolate(context: FaultContext, node: SimNode | undefined): Injected {
   return node === undefined ? undefined : cutGroups(context, [node], others(context, node));
 }
 
 /** Splits the nodes into two groups of any size. */
-export function split(context: FaultContext): Begun {
+export function split(context: FaultContext): Injected {
   const nodes = [...context.cluster.nodes.values()];
   const one = nodes.filter(() => context.random.chance(0.5));
   const rest = nodes.filter((node) => !one.includes(node));
@@ -31,7 +31,7 @@ export function split(context: FaultContext): Begun {
 }
 
 /** Splits off a minority; the parameter says which group has the leader. */
-export function partition(context: FaultContext, leaderIn: "majority" | "minority"): Begun {
+export function partition(context: FaultContext, leaderIn: "majority" | "minority"): Injected {
   const { cluster, random } = context;
   const leader = cluster.leader();
   if (leader === undefined) return undefined;
@@ -42,7 +42,7 @@ export function partition(context: FaultContext, leaderIn: "majority" | "minorit
 }
 
 /** Two groups that are connected only through one node that reaches both. */
-export function bridge(context: FaultContext): Begun {
+export function bridge(context: FaultContext): Injected {
   const nodes = shuffled(context.random, [...context.cluster.nodes.values()]);
   const [middle, ...rest] = nodes;
   const half = Math.ceil(rest.length / 2);
@@ -55,7 +55,7 @@ export function cutPair(
   context: FaultContext,
   a: SimNode | undefined,
   b: SimNode | undefined,
-): Begun {
+): Injected {
   if (a === undefined || b === undefined || a === b) return undefined;
   return cutGroups(context, [a], [b]);
 }
@@ -64,7 +64,7 @@ export function cutPair(
 const probeEveryMs = 15;
 
 /** Partitions a primary from the leader while clients keep sending it requests. */
-export function splitBrainProbe(context: FaultContext): Begun {
+export function splitBrainProbe(context: FaultContext): Injected {
   const { cluster, load, duration } = context;
   const primary = somePrimary(context);
   const begun = cutPair(context, primary, cluster.leader());
@@ -76,7 +76,7 @@ export function splitBrainProbe(context: FaultContext): Begun {
 }
 
 /** Cuts a primary off only from the backups of one of its shards. */
-export function cutFromBackups(context: FaultContext): Begun {
+export function cutFromBackups(context: FaultContext): Injected {
   const { cluster, random } = context;
   const shard = random.between(0, cluster.knobs.shards - 1);
   const primary = cluster.primaryOf(shard);
@@ -89,14 +89,14 @@ export function cutFromBackups(context: FaultContext): Begun {
 }
 
 /** Cuts one direction only. */
-export function cutOneWay(context: FaultContext, from: SimNode, to: SimNode): Begun {
+export function cutOneWay(context: FaultContext, from: SimNode, to: SimNode): Injected {
   if (from === to) return undefined;
   const mode = context.random.pick<CutMode>(["drop", "hold"]);
   return cutLinks(context, [[from.id, to.id]], `${from.id} → ${to.id} (${mode})`, mode);
 }
 
 /** Links get stuck one after the other and are freed in another order, as TCP under congestion. */
-export function swizzleClog(context: FaultContext): Begun {
+export function swizzleClog(context: FaultContext): Injected {
   const { cluster, random, duration } = context;
   const pairs = [...cluster.nodes.values()].flatMap((from) =>
     others(context, from).map((to): Link => [from.id, to.id]),
@@ -112,12 +112,12 @@ export function swizzleClog(context: FaultContext): Begun {
     });
   };
   inTurn(0, chosen, ([from, to]) => cluster.network.cut(from, to, "hold"));
-  inTurn(0.5, shuffled(random, chosen), ([from, to]) => cluster.network.mend(from, to));
+  inTurn(0.5, shuffled(random, chosen), ([from, to]) => cluster.network.reconnect(from, to));
   return {
     whom: chosen.map(([from, to]) => `${from}→${to}`).join(" "),
     undo: () => {
       over = true;
-      for (const [from, to] of chosen) cluster.network.mend(from, to);
+      for (const [from, to] of chosen) cluster.network.reconnect(from, to);
     },
   };
 }
@@ -126,7 +126,7 @@ export function swizzleClog(context: FaultContext): Begun {
 export function degrade(
   context: FaultContext,
   extra: { delayMs: number; dropChance: number },
-): Begun {
+): Injected {
   const node = anyNode(context);
   const { network } = context.cluster;
   const links = linksBetween([node], others(context, node));
@@ -140,14 +140,14 @@ export function degrade(
 }
 
 /** Disconnects all clients from a random node. */
-export function cutClients(context: FaultContext): Begun {
+export function cutClients(context: FaultContext): Injected {
   const node = anyNode(context);
-  context.cluster.door.setCut(node.id, true);
-  return { whom: node.id, undo: () => context.cluster.door.setCut(node.id, false) };
+  context.cluster.listener.setCut(node.id, true);
+  return { whom: node.id, undo: () => context.cluster.listener.setCut(node.id, false) };
 }
 
 /** Every client of the workload continues with the oldest map that it ever had. */
-export function oldMaps(context: FaultContext): Begun {
+export function oldMaps(context: FaultContext): Injected {
   const count = context.load.regressMaps();
   return count === 0 ? undefined : { whom: `${count} clients`, undo: nothingToUndo };
 }
@@ -156,7 +156,7 @@ export function cutGroups(
   context: FaultContext,
   left: readonly SimNode[],
   right: readonly SimNode[],
-): Begun {
+): Injected {
   const mode = context.random.pick<CutMode>(["drop", "hold", "refuse"]);
   const whom = `${namesOf(left)} | ${namesOf(right)} (${mode})`;
   return cutLinks(context, linksBetween(left, right), whom, mode);
@@ -176,12 +176,12 @@ export function cutLinks(
   links: readonly Link[],
   whom: string,
   mode: CutMode,
-): Begun {
+): Injected {
   for (const [from, to] of links) cluster.network.cut(from, to, mode);
   return {
     whom,
     undo: () => {
-      for (const [from, to] of links) cluster.network.mend(from, to);
+      for (const [from, to] of links) cluster.network.reconnect(from, to);
     },
   };
 }

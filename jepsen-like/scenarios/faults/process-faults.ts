@@ -6,29 +6,29 @@ import { firstRelease, thisRelease } from "../../world/sim/sim-network.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import {
   anyNode,
-  type Begun,
   type FaultContext,
+  type Injected,
   namesOf,
   nothingToUndo,
   shuffled,
 } from "./fault.js";
 
 /** Kills processes at once; they start again when the fault ends. */
-export function kill(_context: FaultContext, targets: readonly (SimNode | undefined)[]): Begun {
+export function kill(_context: FaultContext, targets: readonly (SimNode | undefined)[]): Injected {
   const nodes = [...new Set(targets)].filter((node) => node?.running !== undefined);
-  const struck = nodes.filter((node) => node !== undefined);
-  if (struck.length === 0) return undefined;
-  for (const node of struck) node.kill();
+  const victims = nodes.filter((node) => node !== undefined);
+  if (victims.length === 0) return undefined;
+  for (const node of victims) node.kill();
   return {
-    whom: namesOf(struck),
+    whom: namesOf(victims),
     undo: () => {
-      for (const node of struck) node.boot();
+      for (const node of victims) node.boot();
     },
   };
 }
 
 /** Kills enough nodes that at least half of the shards lose their primary. */
-export function killHalfOfPrimaries(context: FaultContext): Begun {
+export function killHalfOfPrimaries(context: FaultContext): Injected {
   const { cluster, random } = context;
   const owners = cluster.control.newest.shards.flatMap(({ primary }) =>
     primary === undefined ? [] : [primary.node],
@@ -43,7 +43,7 @@ export function killHalfOfPrimaries(context: FaultContext): Begun {
 }
 
 /** Starts a graceful shutdown. */
-export function terminate(_context: FaultContext, node: SimNode | undefined): Begun {
+export function terminate(_context: FaultContext, node: SimNode | undefined): Injected {
   if (node?.running === undefined) return undefined;
   node.terminate();
   return {
@@ -57,51 +57,55 @@ export function terminate(_context: FaultContext, node: SimNode | undefined): Be
 }
 
 /** Downtimes in simulator milliseconds, from a quick restart to maintenance. */
-const awayMs = [500, 2500, 8000, 20_000];
+const downtimesMs = [500, 2500, 8000, 20_000];
 
 /** Gracefully stops processes in quick succession, and restarts each one. */
-export function stopAndReturn(context: FaultContext, targets: readonly SimNode[]): Begun {
+export function stopAndReturn(context: FaultContext, targets: readonly SimNode[]): Injected {
   const { cluster, random } = context;
   const stopped = targets.filter(({ running }) => running !== undefined);
   if (stopped.length === 0) return undefined;
-  let isOver = false;
+  let ended = false;
   for (const node of stopped) {
     // After the fault has ended, nothing would restart the node.
-    cluster.scheduler.after(random.float() * 400, () => isOver || node.terminate());
+    cluster.scheduler.after(random.float() * 400, () => ended || node.terminate());
   }
   const undo = (): void => {
-    isOver = true;
+    ended = true;
     for (const node of stopped) {
       // Kill a process that is still shutting down.
       if (node.leaving) node.kill();
       node.boot();
     }
   };
-  return { whom: namesOf(stopped), lastsMs: random.pick(awayMs) + random.float() * 1000, undo };
+  return {
+    whom: namesOf(stopped),
+    lastsMs: random.pick(downtimesMs) + random.float() * 1000,
+    undo,
+  };
 }
 
 /** A process stops gracefully, its machine is wiped, and later the old disk is put back. */
-export function stopAndWipe(context: FaultContext, node: SimNode): Begun {
-  const begun = stopAndReturn(context, [node]);
-  if (begun === undefined) return undefined;
+export function stopAndWipe(context: FaultContext, node: SimNode): Injected {
+  const fault = stopAndReturn(context, [node]);
+  if (fault === undefined) return undefined;
   const { cluster, random } = context;
-  let isOver = false;
+  let ended = false;
   cluster.scheduler.after(400 + random.float() * 4000, () => {
     // After the fault has ended, nothing would restore the old disk.
-    if (!isOver && node.startEmpty()) cluster.facts.emptyRestarts++;
+    if (!ended && node.startEmpty()) cluster.facts.emptyRestarts++;
   });
   const undo = (): void => {
-    isOver = true;
-    bringBack(node);
+    ended = true;
+    restoreDisk(node);
   };
-  return { ...begun, undo };
+  return { ...fault, undo };
 }
 
 /**
  * Stops the whole cluster; some processes crash during shutdown. At restart, their checkpoints may
  * be corrupt, or left over from an earlier shutdown.
  */
-export function stopCluster({ cluster, random }: FaultContext): Begun {
+export function stopCluster({ cluster, random }: FaultContext): Injected {
   const nodes = shuffled(random, [...cluster.nodes.values()]);
   const older = nodes.map((node) => ({ node, putBack: node.disk.copyCheckpoint() }));
   for (const node of nodes) {
@@ -128,12 +132,12 @@ const rollPollMs = 50;
 const rollStepMsMax = 6000;
 
 /** Restarts every node in turn, each when the one before it is back. */
-export function rollingRestart(context: FaultContext): Begun {
+export function rollingRestart(context: FaultContext): Injected {
   const { cluster, random } = context;
   const queue = shuffled(random, [...cluster.nodes.values()]);
-  let over = false;
+  let ended = false;
   const until = (done: () => boolean, then: () => void, left = rollStepMsMax): void => {
-    if (over) return;
+    if (ended) return;
     if (done() || left <= 0) then();
     else cluster.scheduler.after(rollPollMs, () => until(done, then, left - rollPollMs));
   };
@@ -158,7 +162,7 @@ export function rollingRestart(context: FaultContext): Begun {
     whom: "all nodes in turn",
     lastsMs: context.duration + cluster.nodes.size * 2500,
     undo: () => {
-      over = true;
+      ended = true;
       for (const node of cluster.nodes.values()) {
         if (node.leaving) node.kill();
         node.boot();
@@ -168,7 +172,7 @@ export function rollingRestart(context: FaultContext): Begun {
 }
 
 /** Pauses a process between two tasks. */
-export function pause(_context: FaultContext, node: SimNode | undefined): Begun {
+export function pause(_context: FaultContext, node: SimNode | undefined): Injected {
   if (node?.running === undefined) return undefined;
   const { process } = node.running;
   process.pause();
@@ -176,9 +180,9 @@ export function pause(_context: FaultContext, node: SimNode | undefined): Begun 
 }
 
 /** Pauses a process for one to three seconds, as a VM snapshot or a slow disk would. */
-export function pauseForSeconds(context: FaultContext, node: SimNode | undefined): Begun {
-  const begun = pause(context, node);
-  return begun && { ...begun, lastsMs: context.random.between(1000, 3000) };
+export function pauseForSeconds(context: FaultContext, node: SimNode | undefined): Injected {
+  const fault = pause(context, node);
+  return fault && { ...fault, lastsMs: context.random.between(1000, 3000) };
 }
 
 /** Calls that wait behind a pause. */
@@ -189,22 +193,22 @@ export function pauseForLeases(
   context: FaultContext,
   node: SimNode | undefined,
   leases: number,
-): Begun {
-  const begun = pause(context, node);
-  if (begun === undefined || node === undefined) return undefined;
+): Injected {
+  const fault = pause(context, node);
+  if (fault === undefined || node === undefined) return undefined;
   const lastsMs = leases * fullLease(context.cluster.knobs.settings);
   const callAt = (): number => context.random.float() * lastsMs;
   for (let i = 0; i < queuedCalls; i++) {
     context.cluster.scheduler.after(callAt(), () => context.load.call(node.id, "behind-pause"));
   }
-  return { ...begun, lastsMs };
+  return { ...fault, lastsMs };
 }
 
 /** Pauses a process in the middle of a task, at one of its next clock reads. */
 export function stall(
   { random, duration, cluster }: FaultContext,
   node: SimNode | undefined,
-): Begun {
+): Injected {
   if (node?.running === undefined) return undefined;
   node.running.process.stallAtReading({
     nth: random.between(1, 400),
@@ -215,7 +219,7 @@ export function stall(
   return { whom: node.id, undo: nothingToUndo };
 }
 
-export function suspend(_context: FaultContext, node: SimNode | undefined): Begun {
+export function suspend(_context: FaultContext, node: SimNode | undefined): Injected {
   const running = node?.running;
   if (node === undefined || running === undefined || !node.sleep()) return undefined;
   return {
@@ -228,23 +232,23 @@ export function suspend(_context: FaultContext, node: SimNode | undefined): Begu
 }
 
 /** A second process with the same node id starts on another machine with an empty disk. */
-export function replace(_context: FaultContext, node: SimNode | undefined): Begun {
+export function replace(_context: FaultContext, node: SimNode | undefined): Injected {
   if (node === undefined || !node.replace()) return undefined;
-  return { whom: node.id, undo: () => bringBack(node) };
+  return { whom: node.id, undo: () => restoreDisk(node) };
 }
 
 /** The process dies with its disk; another starts under the same node id with an empty one. */
-export function restartEmpty(context: FaultContext, node: SimNode | undefined): Begun {
+export function restartEmpty(context: FaultContext, node: SimNode | undefined): Injected {
   if (node === undefined || !node.restartEmpty()) return undefined;
   context.cluster.facts.emptyRestarts++;
-  return { whom: node.id, undo: () => bringBack(node) };
+  return { whom: node.id, undo: () => restoreDisk(node) };
 }
 
 /**
  * Clones a node's files or its whole machine, and runs both processes. A cloned voter could vote
  * twice during a partition (ADR 23), so voters' machines are not cloned.
  */
-export function startTwin({ random }: FaultContext, node: SimNode | undefined): Begun {
+export function startTwin({ random }: FaultContext, node: SimNode | undefined): Injected {
   const running = node?.running;
   if (node === undefined || running === undefined) return undefined;
   const { role } = running.driver.raftStatus();
@@ -254,7 +258,7 @@ export function startTwin({ random }: FaultContext, node: SimNode | undefined): 
 }
 
 /** Restarts the node on its original disk. */
-function bringBack(node: SimNode): void {
+function restoreDisk(node: SimNode): void {
   node.restore();
   node.boot();
 }
@@ -263,10 +267,11 @@ function bringBack(node: SimNode): void {
  * Installs the newer release on a node that runs the older one. While the cluster version allows
  * it, a node with the newer one is downgraded, and upgraded again when the fault ends.
  */
-export function changeRelease({ cluster }: FaultContext, node: SimNode): Begun {
+export function changeRelease({ cluster }: FaultContext, node: SimNode): Injected {
   const isOld = node.release.versions.newest < thisRelease.versions.newest;
-  const mayGoBack = cluster.control.newest.clusterVersion === 1;
-  if (node.running === undefined || node.isOnSpareDisk || !(isOld || mayGoBack)) return undefined;
+  const mayDowngrade = cluster.control.newest.clusterVersion === 1;
+  if (node.running === undefined || node.isOnSpareDisk || !(isOld || mayDowngrade))
+    return undefined;
   const install = (release: PeerFacts): void => {
     node.release = release;
     node.kill();
@@ -278,7 +283,7 @@ export function changeRelease({ cluster }: FaultContext, node: SimNode): Begun {
 }
 
 /** Changes a machine's wall clock. */
-export function jumpWall(context: FaultContext): Begun {
+export function jumpWall(context: FaultContext): Injected {
   const node = anyNode(context);
   const by = node.jumpWall(context.random.between(-20_000, 20_000));
   // A restarted process can determine the age of its checkpoints only from the wall clock.

@@ -5,8 +5,8 @@ import { instant } from "../../../src/base/time.js";
 import type { CutMode } from "../../world/sim/sim-network.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import {
-  type Begun,
   type FaultContext,
+  type Injected,
   namesOf,
   nothingToUndo,
   others,
@@ -24,26 +24,26 @@ function someRegion({ cluster, random }: FaultContext): readonly SimNode[] | und
 }
 
 /** Cuts a region off from all others, not from its clients. */
-export function cutRegion(context: FaultContext): Begun {
+export function cutRegion(context: FaultContext): Injected {
   const nodes = someRegion(context);
   return nodes && cutGroups(context, nodes, others(context, ...nodes));
 }
 
 /** The region can send but not receive, or the reverse. */
-export function cutRegionOneWay(context: FaultContext): Begun {
+export function cutRegionOneWay(context: FaultContext): Injected {
   const nodes = someRegion(context);
   if (nodes === undefined) return undefined;
   const rest = others(context, ...nodes);
-  const isDeaf = context.random.chance(0.5);
-  const [from, to] = isDeaf ? [rest, nodes] : [nodes, rest];
+  const isInbound = context.random.chance(0.5);
+  const [from, to] = isInbound ? [rest, nodes] : [nodes, rest];
   const links = from.flatMap((a) => to.map((b) => [a.id, b.id] as const));
   const mode = context.random.pick<CutMode>(["drop", "hold"]);
-  const whom = `${nodes.map(({ id }) => id).join(" ")} ${isDeaf ? "deaf" : "mute"} (${mode})`;
+  const whom = `${nodes.map(({ id }) => id).join(" ")} ${isInbound ? "deaf" : "mute"} (${mode})`;
   return cutLinks(context, links, whom, mode);
 }
 
 /** Every message to and from the region takes 300 ms more. */
-export function slowRegion(context: FaultContext): Begun {
+export function slowRegion(context: FaultContext): Injected {
   const nodes = someRegion(context);
   if (nodes === undefined) return undefined;
   const { network } = context.cluster;
@@ -56,56 +56,56 @@ export function slowRegion(context: FaultContext): Begun {
 }
 
 /** All processes of the region die at once, and their memory is gone. */
-export function killRegion(context: FaultContext): Begun {
+export function killRegion(context: FaultContext): Injected {
   const nodes = someRegion(context);
   return nodes && kill(context, nodes);
 }
 
 /** Partitions a region until the others continue without its data. */
-export function loseRegion(context: FaultContext): Begun {
-  const begun = cutRegion(context);
+export function loseRegion(context: FaultContext): Injected {
+  const fault = cutRegion(context);
   const { regionPatienceMs, leaseWaitMs } = context.cluster.control.newest.settings;
   const lastsMs = regionPatienceMs + 3 * leaseWaitMs + context.duration;
-  return begun && { ...begun, lastsMs: Math.min(lastsMs, 20_000) };
+  return fault && { ...fault, lastsMs: Math.min(lastsMs, 20_000) };
 }
 
 /**
  * Two regions are partitioned from each other for a while, in one or both directions; others reach
  * both.
  */
-export function cutBetweenRegions(context: FaultContext): Begun {
+export function cutBetweenRegions(context: FaultContext): Injected {
   const { cluster, random } = context;
   const names = [...new Set(cluster.knobs.regions?.of)];
   if (names.length < 2) return undefined;
   const [a = "", b = ""] = shuffled(random, names);
   const [some, rest] = [cluster.nodesIn(a), cluster.nodesIn(b)];
-  const begun = random.chance(0.3)
+  const fault = random.chance(0.3)
     ? cutLinks(context, linksFrom(some, rest), `${a} → ${b} (drop)`, "drop")
     : cutGroups(context, some, rest);
-  return begun && { ...begun, lastsMs: random.pick([3000, 8000, 20_000, 40_000, 90_000]) };
+  return fault && { ...fault, lastsMs: random.pick([3000, 8000, 20_000, 40_000, 90_000]) };
 }
 
 /** The region is cut off, and its nodes come back half a second apart. */
-export function returnApart(context: FaultContext): Begun {
+export function returnApart(context: FaultContext): Injected {
   const nodes = someRegion(context);
   if (nodes === undefined) return undefined;
   const { network, scheduler } = context.cluster;
   const links = linksBetween(nodes, others(context, ...nodes));
-  const begun = cutLinks(context, links, `${namesOf(nodes)} (drop)`, "drop");
+  const fault = cutLinks(context, links, `${namesOf(nodes)} (drop)`, "drop");
   const undo = (): void => {
     for (const [turn, node] of shuffled(context.random, nodes).entries()) {
       scheduler.after(500 * turn, () => {
         for (const [from, to] of links) {
-          if (from === node.id || to === node.id) network.mend(from, to);
+          if (from === node.id || to === node.id) network.reconnect(from, to);
         }
       });
     }
   };
-  return begun && { ...begun, undo, lastsMs: context.random.pick([4000, 9000, 15_000]) };
+  return fault && { ...fault, undo, lastsMs: context.random.pick([4000, 9000, 15_000]) };
 }
 
 /** Transfers Raft leadership to another region, as can also happen after restarts. */
-export function leadFromRegion(context: FaultContext): Begun {
+export function leadFromRegion(context: FaultContext): Injected {
   const { cluster, random } = context;
   const leader = cluster.leader()?.running;
   if (leader === undefined) return undefined;

@@ -7,7 +7,7 @@ import { isInProgress } from "../../../src/control/state/operation.js";
 import type { AdminChangeOptions } from "../../../src/service/admin/admin-service.js";
 import type { SimCluster } from "../../world/sim/sim-cluster.js";
 import type { RunningNode, SimNode } from "../../world/sim/sim-node.js";
-import { anyNode, type Begun, type FaultContext, nothingToUndo } from "./fault.js";
+import { anyNode, type FaultContext, type Injected, nothingToUndo } from "./fault.js";
 
 /** How long an operator waits for a response, in milliseconds. */
 const timeoutMs = 3000;
@@ -17,7 +17,7 @@ const stormEveryMs = [30, 100, 300, 1000];
 const retryMs = 300;
 
 /** Sends a request to a node and does not wait for the response. */
-function ask(
+function sendAdmin(
   node: SimNode,
   work: (running: RunningNode, options: AdminChangeOptions) => void,
 ): boolean {
@@ -31,24 +31,24 @@ function ask(
 }
 
 /** Moves a random shard's replica between random nodes. */
-export function moveShard(context: FaultContext): Begun {
+export function moveShard(context: FaultContext): Injected {
   const { cluster, random } = context;
   const shard = random.between(0, cluster.shardCount - 1);
   const names = [...cluster.nodes.keys()];
   const from = random.chance(0.6) ? "" : random.pick(names);
   const to = random.pick(names);
   const request = { shard, from, to, reason: "the suite asks" };
-  const isAsked = ask(anyNode(context), ({ resharding }, options) => {
+  const isSent = sendAdmin(anyNode(context), ({ resharding }, options) => {
     resharding.moveShard(request, options, () => undefined);
   });
-  return isAsked ? { whom: `shard ${shard} to ${to}`, undo: nothingToUndo } : undefined;
+  return isSent ? { whom: `shard ${shard} to ${to}`, undo: nothingToUndo } : undefined;
 }
 
 /** The most shards that a run may add: each costs the checkers time. */
 const splitsMax = 6;
 
 /** Splits a random shard at a random slot. */
-export function splitShard(context: FaultContext): Begun {
+export function splitShard(context: FaultContext): Injected {
   const { cluster, random } = context;
   const shard = random.between(0, cluster.shardCount - 1);
   if (cluster.shardCount >= cluster.knobs.shards + splitsMax) return undefined;
@@ -56,14 +56,14 @@ export function splitShard(context: FaultContext): Begun {
   if (slots === undefined || slots.lo === slots.hi) return undefined;
   const at = random.chance(0.5) ? undefined : random.between(slots.lo + 1, slots.hi);
   const request = { shard, at, reason: "the suite asks" };
-  const isAsked = ask(anyNode(context), ({ resharding }, options) => {
+  const isSent = sendAdmin(anyNode(context), ({ resharding }, options) => {
     resharding.splitShard(request, options, () => undefined);
   });
-  return isAsked ? { whom: `shard ${shard}`, undo: nothingToUndo } : undefined;
+  return isSent ? { whom: `shard ${shard}`, undo: nothingToUndo } : undefined;
 }
 
 /** Merges a random shard with the one above it, or splits the only one. */
-export function mergeShards(context: FaultContext): Begun {
+export function mergeShards(context: FaultContext): Injected {
   const { cluster, random } = context;
   const { shards } = cluster.control.newest;
   const upper = shards.filter(({ slots }) => slots.lo > 0);
@@ -71,29 +71,29 @@ export function mergeShards(context: FaultContext): Begun {
   const { id: other, slots } = random.pick(upper);
   const shard = shards.findIndex((one) => one.slots.hi + 1 === slots.lo);
   const request = { shard, other, reason: "the suite asks" };
-  const isAsked = ask(anyNode(context), ({ resharding }, options) => {
+  const isSent = sendAdmin(anyNode(context), ({ resharding }, options) => {
     resharding.mergeShards(request, options, () => undefined);
   });
-  return isAsked ? { whom: `shards ${shard} and ${other}`, undo: nothingToUndo } : undefined;
+  return isSent ? { whom: `shards ${shard} and ${other}`, undo: nothingToUndo } : undefined;
 }
 
 /** Each merge costs the checkers time, too. */
-const mergeStormStrikes = 4;
+const mergeStormSteps = 4;
 
 /** Merges and splits in turn, so that ids are freed and used again. */
-export function mergeStorm(context: FaultContext): Begun {
+export function mergeStorm(context: FaultContext): Injected {
   const { cluster, random } = context;
   const every = random.pick(stormEveryMs);
-  let left = mergeStormStrikes;
-  const strike = (): void => {
+  let left = mergeStormSteps;
+  const step = (): void => {
     if (left-- <= 0) return;
     const mergeChance = cluster.shardCount > cluster.knobs.shards ? 0.7 : 0.4;
     if (random.chance(0.03)) cancelSome(context);
     else if (random.chance(mergeChance)) mergeShards(context);
     else splitShard(context);
-    cluster.scheduler.after(every * (0.5 + random.float()), strike);
+    cluster.scheduler.after(every * (0.5 + random.float()), step);
   };
-  strike();
+  step();
   const undo = (): void => {
     left = 0;
   };
@@ -101,20 +101,20 @@ export function mergeStorm(context: FaultContext): Begun {
 }
 
 /** Drains a node, then cancels the drain regardless of its progress. */
-export function drainNode(context: FaultContext, node: SimNode): Begun {
+export function drainNode(context: FaultContext, node: SimNode): Injected {
   const request = { node: node.id, reason: "the suite asks" };
-  const isAsked = ask(anyNode(context), ({ resharding }, options) => {
+  const isSent = sendAdmin(anyNode(context), ({ resharding }, options) => {
     resharding.drainNode(request, options, () => undefined);
   });
-  if (!isAsked) return undefined;
-  return { whom: node.id, undo: () => revoke(context.cluster, context.random, node) };
+  if (!isSent) return undefined;
+  return { whom: node.id, undo: () => cancelDrain(context.cluster, context.random, node) };
 }
 
 /**
  * Cancels a node's drain repeatedly until the control state shows it, and as long as the request to
  * drain it may still be in flight: a node left draining would never be healthy again.
  */
-function revoke(
+function cancelDrain(
   cluster: SimCluster,
   random: Random,
   node: SimNode,
@@ -127,15 +127,15 @@ function revoke(
   if (isDraining) {
     const member = { node: node.id, incarnation: record.incarnation };
     const change = { state: "ACTIVE", resting: false, reason: "the suite takes it back" } as const;
-    ask(random.pick([...cluster.nodes.values()]), ({ admin }, options) => {
+    sendAdmin(random.pick([...cluster.nodes.values()]), ({ admin }, options) => {
       admin.change({ kind: "set-node-state", node: member, ...change }, options, () => undefined);
     });
   }
   // A process that is paused handles the request only when it continues.
-  const isHeld = [...cluster.nodes.values()].some(({ running }) => running?.process.paused);
-  const last = isHeld ? cluster.now + 2 * timeoutMs : until;
+  const isPaused = [...cluster.nodes.values()].some(({ running }) => running?.process.paused);
+  const last = isPaused ? cluster.now + 2 * timeoutMs : until;
   if (!isDraining && cluster.now >= last && isLogSettled(cluster)) return;
-  cluster.scheduler.after(retryMs, () => revoke(cluster, random, node, last));
+  cluster.scheduler.after(retryMs, () => cancelDrain(cluster, random, node, last));
 }
 
 /** Until the Raft log is settled, a request can still commit, however long ago it timed out. */
@@ -148,88 +148,88 @@ function isLogSettled(cluster: SimCluster): boolean {
  * Removes a node permanently once it is empty: its process exits when its vote is no longer needed.
  * At the end it comes back under the same node id with an empty disk.
  */
-export function removeNode(context: FaultContext, node: SimNode): Begun {
+export function removeNode(context: FaultContext, node: SimNode): Injected {
   const { cluster, random } = context;
   if (node.isOnSpareDisk) return undefined;
   const drained = drainNode(context, node);
   if (drained === undefined) return undefined;
-  let over = false;
+  let ended = false;
   const record = () => cluster.control.newest.nodes.get(node.id);
-  const strikeOff = (): void => {
-    const present = record();
-    if (over || present === undefined || present.state === "GONE") return;
-    const member = { node: node.id, incarnation: present.incarnation };
+  const remove = (): void => {
+    const current = record();
+    if (ended || current === undefined || current.state === "GONE") return;
+    const member = { node: node.id, incarnation: current.incarnation };
     const change = { state: "GONE", resting: false, reason: "the suite removes it" } as const;
-    ask(random.pick([...cluster.nodes.values()]), ({ admin }, options) => {
+    sendAdmin(random.pick([...cluster.nodes.values()]), ({ admin }, options) => {
       admin.change({ kind: "set-node-state", node: member, ...change }, options, () => undefined);
     });
-    cluster.scheduler.after(retryMs, strikeOff);
+    cluster.scheduler.after(retryMs, remove);
   };
-  cluster.scheduler.after(retryMs, strikeOff);
-  const bringBack = (until: number): void => {
+  cluster.scheduler.after(retryMs, remove);
+  const rejoin = (until: number): void => {
     if (record()?.state === "GONE") node.boot();
     else if (cluster.now >= until && isLogSettled(cluster)) return;
-    const isHeld = [...cluster.nodes.values()].some(({ running }) => running?.process.paused);
-    const last = isHeld ? cluster.now + 2 * timeoutMs : until;
-    cluster.scheduler.after(retryMs, () => bringBack(last));
+    const isPaused = [...cluster.nodes.values()].some(({ running }) => running?.process.paused);
+    const last = isPaused ? cluster.now + 2 * timeoutMs : until;
+    cluster.scheduler.after(retryMs, () => rejoin(last));
   };
   return {
     whom: node.id,
     undo: () => {
-      over = true;
+      ended = true;
       drained.undo();
-      bringBack(cluster.now + 2 * timeoutMs);
+      rejoin(cluster.now + 2 * timeoutMs);
     },
   };
 }
 
 /** Moves, splits, drains, rebalances and cancellations in quick succession. */
-export function reshardStorm(context: FaultContext): Begun {
+export function reshardStorm(context: FaultContext): Injected {
   const { cluster, random } = context;
   const every = random.pick(stormEveryMs);
   const drained = new Set<SimNode>();
-  let over = false;
-  const strike = (): void => {
-    if (over) return;
-    strikeOnce(context, drained);
-    cluster.scheduler.after(every * (0.5 + random.float()), strike);
+  let ended = false;
+  const step = (): void => {
+    if (ended) return;
+    randomCommand(context, drained);
+    cluster.scheduler.after(every * (0.5 + random.float()), step);
   };
-  strike();
+  step();
   return {
     whom: `every ${every} ms`,
     undo: () => {
-      over = true;
-      for (const node of drained) revoke(cluster, random, node);
+      ended = true;
+      for (const node of drained) cancelDrain(cluster, random, node);
     },
   };
 }
 
-function strikeOnce(context: FaultContext, drained: Set<SimNode>): void {
+function randomCommand(context: FaultContext, drained: Set<SimNode>): void {
   const { cluster, random } = context;
   const draw = random.float();
   if (draw < 0.5) moveShard(context);
   else if (draw < 0.6) splitShard(context);
   else if (draw < 0.8) cancelSome(context);
   else if (draw < 0.9) {
-    ask(anyNode(context), ({ resharding }, options) => {
+    sendAdmin(anyNode(context), ({ resharding }, options) => {
       resharding.rebalance({ onto: "", reason: "the suite asks" }, options, () => undefined);
     });
   } else if (drained.size === 0) {
     const node = anyNode(context);
     if (drainNode(context, node) !== undefined) drained.add(node);
   } else {
-    for (const node of drained) revoke(cluster, random, node);
+    for (const node of drained) cancelDrain(cluster, random, node);
     drained.clear();
   }
 }
 
 /** Cancels a random operation in progress, if there is one. */
-function cancelSome(context: FaultContext): Begun {
+function cancelSome(context: FaultContext): Injected {
   const { operations } = context.cluster.control.newest;
   const open = [...operations.values()].filter(isInProgress);
   if (open.length === 0) return undefined;
   const { id, kind } = context.random.pick(open);
-  ask(anyNode(context), ({ resharding }, options) => {
+  sendAdmin(anyNode(context), ({ resharding }, options) => {
     resharding.cancel({ id, reason: "the suite gives it up" }, options, () => undefined);
   });
   return { whom: `operation ${id} (${kind})`, undo: nothingToUndo };

@@ -3,13 +3,13 @@
 import { instant } from "../../../src/base/time.js";
 import type { NodeId } from "../../../src/model/ids.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
-import { type Begun, type FaultContext, nothingToUndo } from "./fault.js";
+import { type FaultContext, type Injected, nothingToUndo } from "./fault.js";
 
 /** How long an operator waits for a response, in milliseconds. */
 const timeoutMs = 2000;
 
 /** Adds a voter, removes one, or both. */
-export function changeVoters(context: FaultContext): Begun {
+export function changeVoters(context: FaultContext): Injected {
   const { cluster, random } = context;
   const leader = cluster.leader()?.running;
   if (leader === undefined) return undefined;

@@ -6,7 +6,7 @@ import type { LiveNode } from "../../world/live/live-node.js";
 import {
   type Nemesis,
   type NemesisContext,
-  nobody,
+  noVictim,
   type Outcome,
   shardsOf,
   shuffled,
@@ -16,12 +16,12 @@ import {
 export const controlNemeses = {
   "hand-over": async (context) => handOver(context, await somePrimary(context)),
   "hand-over-and-kill": async (context) =>
-    strike(context, await somePrimary(context), {
+    faultInHandOver(context, await somePrimary(context), {
       begin: (node) => node.kill(),
       end: async (node) => node.revive(),
     }),
   "hand-over-and-pause": async (context) =>
-    strike(context, await somePrimary(context), {
+    faultInHandOver(context, await somePrimary(context), {
       begin: async (node) => node.pause(),
       end: async (node) => node.resume(),
     }),
@@ -49,8 +49,8 @@ export async function handOver(
   context: NemesisContext,
   node: LiveNode | undefined,
 ): Promise<Outcome> {
-  if (node === undefined) return nobody;
-  context.bites();
+  if (node === undefined) return noVictim;
+  context.markStart();
   const moved = await handOverSome(context, node);
   if (moved === 0) return { kind: "indeterminate", why: `${node.id} handed nothing over` };
   return {
@@ -63,27 +63,27 @@ export async function handOver(
 }
 
 /** Begins handovers, and a few milliseconds later a fault hits the node. */
-async function strike(
+async function faultInHandOver(
   context: NemesisContext,
   node: LiveNode | undefined,
-  blow: {
+  fault: {
     readonly begin: (node: LiveNode) => Promise<void>;
     readonly end: (node: LiveNode) => Promise<void>;
   },
 ): Promise<Outcome> {
-  if (node === undefined) return nobody;
-  const asked = handOverSome(context, node);
+  if (node === undefined) return noVictim;
+  const handOvers = handOverSome(context, node);
   await delay(context.random.float() * 25);
-  context.bites();
-  await blow.begin(node);
+  context.markStart();
+  await fault.begin(node);
   return {
     kind: "installed",
     whom: node.id,
     victims: [node.id],
     lastsMs: 2.5 * context.leaseMs,
     undo: async () => {
-      await blow.end(node);
-      await asked;
+      await fault.end(node);
+      await handOvers;
     },
   };
 }

@@ -16,16 +16,16 @@ export const diskNemeses = {
 const decidedMsMax = 20_000;
 const pollMs = 50;
 /** A log that lost this many bytes lost more than the batch in flight when its process died. */
-const promisedBytes = 4000;
+const unsyncedBytesMax = 4000;
 
 /** No file of the node's process may grow: every write of its log fails as on a full disk. */
 async function diskFull(
-  { cluster, leaseMs, bites }: NemesisContext,
+  { cluster, leaseMs, markStart }: NemesisContext,
   node: LiveNode,
 ): Promise<Outcome> {
-  bites();
+  markStart();
   // The node may exit; it must not continue as if it had written.
-  node.mayEnd();
+  node.allowExit();
   if (!node.limitFiles(1)) {
     return { kind: "skipped", why: "this system cannot limit the files of a running process" };
   }
@@ -66,16 +66,16 @@ export function truncate({ random }: NemesisContext): Change {
  * continues with an empty disk, and gets the undamaged old one back at the end.
  */
 async function damageStore(
-  { cluster, leaseMs, bites }: NemesisContext,
+  { cluster, leaseMs, markStart }: NemesisContext,
   node: LiveNode,
   change: Change,
 ): Promise<Outcome> {
-  bites();
+  markStart();
   await node.kill();
   node.copyDisk();
   const { what, cut } = node.damageStore(change);
   node.start();
-  node.mayEnd();
+  node.allowExit();
   const decision = await decisionOf(node, async () => {
     const status = await cluster.operator.statusOf(node.id).catch(() => undefined);
     return status !== undefined;
@@ -90,16 +90,16 @@ async function damageStore(
       whom: `${what} of ${id}, which refused and got an empty disk`,
       victims: [id],
       lastsMs: 4 * leaseMs,
-      undo: () => releaseLease(node),
+      undo: () => restoreDisk(node),
     };
   }
   if (decision === "undecided") {
-    await releaseLease(node);
+    await restoreDisk(node);
     return { kind: "indeterminate", why: `${node.id} neither began nor ended` };
   }
   // Every batch was synced. Only the very last may not have been acknowledged to another node.
   demand(
-    cut < promisedBytes,
+    cut < unsyncedBytesMax,
     "corruption",
     () => `${node.id} goes on without ${cut} bytes of ${what}`,
   );
@@ -112,20 +112,20 @@ async function damageStore(
   };
 }
 
-async function releaseLease(node: LiveNode): Promise<void> {
+async function restoreDisk(node: LiveNode): Promise<void> {
   await node.kill();
-  node.putDiskBack();
+  node.restoreDisk();
   node.start();
 }
 
 async function decisionOf(
   node: LiveNode,
-  answers: () => Promise<boolean>,
+  responds: () => Promise<boolean>,
 ): Promise<"serves" | "refuses" | "undecided"> {
   const deadline = performance.now() + decidedMsMax;
   while (performance.now() < deadline) {
     if (node.pid === undefined) return "refuses";
-    if (await answers()) return "serves";
+    if (await responds()) return "serves";
     await delay(pollMs);
   }
   return "undecided";

@@ -10,7 +10,7 @@ const waitMsMax = 90_000;
 const quietMs = 5000;
 
 export async function boot(cluster: LiveCluster): Promise<void> {
-  const missing = await cluster.untilWhole(waitMsMax);
+  const missing = await cluster.untilHealthy(waitMsMax);
   if (missing !== undefined) throw new HarnessFailure(`the cluster did not boot: ${missing}`);
 }
 
@@ -22,14 +22,14 @@ export async function heal(
 ): Promise<void> {
   cluster.healAll();
   const start = performance.now();
-  const missing = await cluster.untilWhole(waitMsMax, (what) => {
+  const missing = await cluster.untilHealthy(waitMsMax, (what) => {
     if (performance.now() - start > quietMs) log(`  still ${what}`);
   });
-  const output = (): string => cluster.lastWords(6).join("\n");
+  const output = (): string => cluster.lastOutput(6).join("\n");
   demand(missing === undefined, "I22", () => {
     return `after ${after}: ${waitMsMax} ms later ${missing}\n${output()}`;
   });
-  const [end] = cluster.unexpectedEnds;
+  const [end] = cluster.unexpectedExits;
   demand(end === undefined, "crash", () => {
     return `${end?.node} ended by itself (${end?.how}) around ${after}\n${output()}`;
   });

@@ -7,7 +7,7 @@ import {
   anyNode,
   type Nemesis,
   type NemesisContext,
-  nobody,
+  noVictim,
   type Outcome,
   othersThan,
   type RegisterContext,
@@ -61,7 +61,7 @@ export async function isolate(
   context: NemesisContext,
   node: LiveNode | undefined,
 ): Promise<Outcome> {
-  if (node === undefined) return nobody;
+  if (node === undefined) return noVictim;
   const { network } = context.cluster;
   const cut = someCut(context);
   for (const other of othersThan(context, [node.id])) network.setPair(node.id, other, cut);
@@ -77,7 +77,7 @@ export async function isolate(
 async function partition(context: NemesisContext, leaderInMinority: boolean): Promise<Outcome> {
   const { cluster, random } = context;
   const leader = await cluster.leader();
-  if (leader === undefined) return nobody;
+  if (leader === undefined) return noVictim;
   const small = Math.floor((cluster.nodes.size - 1) / 2);
   const followers = shuffled(random, othersThan(context, [leader.id]));
   const minority = leaderInMinority
@@ -115,7 +115,7 @@ export async function oneWay(
   node: LiveNode | undefined,
   direction: "in" | "out",
 ): Promise<Outcome> {
-  if (node === undefined) return nobody;
+  if (node === undefined) return noVictim;
   const { network } = context.cluster;
   const cut = someCut(context);
   for (const other of othersThan(context, [node.id])) {
@@ -134,7 +134,7 @@ async function cutFromLeader(
   node: LiveNode | undefined,
 ): Promise<Outcome> {
   const leader = await context.cluster.leader();
-  if (node === undefined || leader === undefined || node === leader) return nobody;
+  if (node === undefined || leader === undefined || node === leader) return noVictim;
   const cut = someCut(context);
   context.cluster.network.setPair(node.id, leader.id, cut);
   return installed(context, {
@@ -152,11 +152,11 @@ async function cutFromBackups(
 ): Promise<Outcome> {
   const { cluster } = context;
   const leader = await cluster.leader();
-  if (node === undefined || leader === undefined) return nobody;
+  if (node === undefined || leader === undefined) return noVictim;
   const led = (await cluster.primaries()).get(node.id) ?? [];
   const holders = new Set(led.flatMap(({ backups }) => backups.map((backup) => `${backup.node}`)));
   holders.delete(leader.id);
-  if (holders.size === 0) return nobody;
+  if (holders.size === 0) return noVictim;
   const cut = someCut(context);
   for (const holder of holders) cluster.network.setPair(node.id, holder, cut);
   return installed(context, {
@@ -170,9 +170,9 @@ async function cutFromBackups(
 async function splitBrain(context: RegisterContext, node: LiveNode | undefined): Promise<Outcome> {
   const { cluster, random, leaseMs } = context;
   const leader = await cluster.leader();
-  if (node === undefined || leader === undefined) return nobody;
+  if (node === undefined || leader === undefined) return noVictim;
   const shards = await shardsOf(context, node.id);
-  if (shards.length === 0) return nobody;
+  if (shards.length === 0) return noVictim;
   const fromLeaderOnly = node !== leader && random.chance(0.5);
   const cut = someCut(context);
   const from = fromLeaderOnly ? [leader.id] : othersThan(context, [node.id]);
@@ -193,7 +193,7 @@ async function splitBrain(context: RegisterContext, node: LiveNode | undefined):
 
 /** Applies a shape to all links of a node, in both directions. */
 export function shape(context: NemesisContext, node: LiveNode | undefined, to: LinkShape): Outcome {
-  if (node === undefined) return nobody;
+  if (node === undefined) return noVictim;
   for (const other of othersThan(context, [node.id])) {
     context.cluster.network.setPair(node.id, other, to);
   }
@@ -206,7 +206,7 @@ export function shape(context: NemesisContext, node: LiveNode | undefined, to: L
 }
 
 function cutClients(context: NemesisContext, node: LiveNode | undefined): Outcome {
-  if (node === undefined) return nobody;
+  if (node === undefined) return noVictim;
   const cut = someCut(context);
   context.cluster.network.setClientLink(node.id, cut);
   return installed(context, { whom: `${node.id} by ${cut.kind}`, victims: [], leases: 2 });

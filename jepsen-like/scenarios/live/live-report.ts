@@ -42,7 +42,7 @@ export type LiveOptions = {
   /** File for the history as JSON lines; the cluster's events are written beside it. */
   readonly history?: string | undefined;
   /** Receives a log line for every event. */
-  readonly hear: (line: string) => void;
+  readonly log: (line: string) => void;
 };
 
 /** The run itself failed: a defect of the suite or of its machine, and no verdict. */

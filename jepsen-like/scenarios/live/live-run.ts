@@ -19,7 +19,7 @@ import type { Episode } from "./availability.js";
 import { boot, heal } from "./healing.js";
 import { HarnessFailure, type LiveOptions } from "./live-report.js";
 import { type LiveScenario, type NemesisName, nemeses } from "./live-scenarios.js";
-import { Linearizable, OneOf, PassingKeys, ShardProbe } from "./live-workloads.js";
+import { Linearizable, OneOf, RotatingKeys, ShardProbe } from "./live-workloads.js";
 import { type Installed, type Probes, type RegisterContext, shuffled } from "./nemesis.js";
 
 /** Milliseconds for which clients keep their keys, and the number of keys in each namespace. */
@@ -52,7 +52,7 @@ const readMsMax = 30_000;
 const persistentKinds = /^(?:register|counter|set|tagged)$/;
 
 /** A key that was written. */
-type Written = { readonly namespace: string; readonly key: string };
+type WrittenKey = { readonly namespace: string; readonly key: string };
 
 export class LiveRun {
   readonly history = new History();
@@ -72,7 +72,7 @@ export class LiveRun {
   readonly #startedAt = performance.now();
   readonly #clients: LiveClient[] = [];
   /** Clients besides the steady ones: of probes, and for the final reads. */
-  readonly #passing = new Set<LiveClient>();
+  readonly #temporary = new Set<LiveClient>();
   readonly #sessions: SdkClient[] = [];
   #aborted = false;
   readonly #workload: MixedWorkload;
@@ -97,7 +97,7 @@ export class LiveRun {
   }
 
   /** @throws {Violation} when the cluster does not heal */
-  async go(): Promise<void> {
+  async run(): Promise<void> {
     await this.#boot();
     this.watch.start();
     this.#startClients();
@@ -114,7 +114,7 @@ export class LiveRun {
   /** Ends all clients, even if the run was interrupted. */
   async [Symbol.asyncDispose](): Promise<void> {
     this.#aborted = true;
-    const clients = [...this.#clients, ...this.#passing];
+    const clients = [...this.#clients, ...this.#temporary];
     const all = [...clients, ...this.#sessions];
     await Promise.allSettled([this.watch.stop(), ...all.map((client) => client.stop())]);
     for (const client of clients) client[Symbol.dispose]();
@@ -130,12 +130,12 @@ export class LiveRun {
     const shards = await cluster.operator.shards();
     if (shards === undefined) throw new HarnessFailure("no node tells its shards");
     this.shards = shards;
-    this.#say(`${cluster.nodes.size} nodes serve ${shards.length} shards`);
+    this.#log(`${cluster.nodes.size} nodes serve ${shards.length} shards`);
   }
 
   #startClients(): void {
     const generation = (): number => Math.floor(this.now() / generationMs);
-    const workload = new PassingKeys(this.#workload, generation);
+    const workload = new RotatingKeys(this.#workload, generation);
     const routings: readonly Routing[] = ["any", "map", "old-map"];
     for (let id = 1; id <= clientCount; id++) {
       const routing = routings[id % routings.length] ?? "any";
@@ -174,7 +174,7 @@ export class LiveRun {
         world: this.#world(),
         id: sessionIds + at * sessionIdsApart,
         random: this.#random.fork(),
-        workload: new PassingKeys(mixed, generation),
+        workload: new RotatingKeys(mixed, generation),
       });
       this.#sessions.push(client);
       await client.start();
@@ -194,18 +194,18 @@ export class LiveRun {
   /** Starts clients that contact only one node. */
   #probe(node: string, shards: readonly number[]): Probes {
     const address = this.#cluster.clientAddresses().get(node) ?? "";
-    const ours = this.shards.filter(({ id }) => shards.includes(Number(id)));
-    const workload = new OneOf(ours.map((shard) => this.#probeOf(shard)));
+    const probed = this.shards.filter(({ id }) => shards.includes(Number(id)));
+    const workload = new OneOf(probed.map((shard) => this.#probeOf(shard)));
     const clients = Array.from({ length: directClients }, () => {
       const id = ++this.#directIds;
       const random = this.#random.fork();
       const world = this.#world(new Map([[node, address]]));
-      const ways = { world, id, random, workload, attemptMs: probeAttemptMs };
-      return new LiveClient({ ...ways, routing: "any", thinkMsMax: 40, operationMs: directMs });
+      const common = { world, id, random, workload, attemptMs: probeAttemptMs };
+      return new LiveClient({ ...common, routing: "any", thinkMsMax: 40, operationMs: directMs });
     });
     const ids = clients.map((_, at) => this.#directIds - at);
     for (const client of clients) {
-      this.#passing.add(client);
+      this.#temporary.add(client);
       client.start();
     }
     return {
@@ -236,7 +236,7 @@ export class LiveRun {
       cluster,
       random: this.#random,
       leaseMs: cluster.options.leaseMs,
-      bites: () => {
+      markStart: () => {
         from = this.now();
       },
       probe: (node, shards) => this.#probe(node, shards),
@@ -248,7 +248,7 @@ export class LiveRun {
     if (outcome.kind !== "installed") {
       const row = `${name}: ${outcome.why}`;
       this[outcome.kind][row] = (this[outcome.kind][row] ?? 0) + 1;
-      this.#say(`${outcome.kind} ${row}`);
+      this.#log(`${outcome.kind} ${row}`);
       await this.#heal(name);
       return;
     }
@@ -267,7 +267,7 @@ export class LiveRun {
     const hit = new Map(outcome.victims.flatMap((victim) => led.get(victim) ?? []).map(idAndEpoch));
     const wholeAt = this.now();
     this.episodes.push({ name, whom: outcome.whom, from, undoneAt, wholeAt, hit });
-    this.#say(
+    this.#log(
       `${name} ${outcome.whom}: ${Math.round(undoneAt - from)} ms, ` +
         `whole after another ${Math.round(wholeAt - undoneAt)} ms`,
     );
@@ -301,18 +301,18 @@ export class LiveRun {
   }
 
   #heal(after: string): Promise<void> {
-    return heal(this.#cluster, after, (line) => this.#say(line));
+    return heal(this.#cluster, after, (line) => this.#log(line));
   }
 
   /** Reads every key that was ever written and cannot have expired or been evicted. */
   async #finalReads(): Promise<void> {
     const random = this.#random.fork();
     const pending = this.#keysWritten();
-    const ways = { world: this.#world(), random, workload: this.#workload, thinkMsMax: 0 };
+    const common = { world: this.#world(), random, workload: this.#workload, thinkMsMax: 0 };
     const readers = Array.from({ length: readersAtOnce }, (_, at) => {
       const id = readerIds + at;
       const timeouts = { attemptMs: [2000, 3000], operationMs: readMsMax } as const;
-      return new LiveClient({ ...ways, ...timeouts, id, routing: "map" });
+      return new LiveClient({ ...common, ...timeouts, id, routing: "map" });
     });
     const read = async (client: LiveClient): Promise<void> => {
       for (let next = pending.pop(); next !== undefined; next = pending.pop()) {
@@ -320,15 +320,15 @@ export class LiveRun {
         demand(ending === "ok", "I22", () => `${key} of a whole cluster cannot be read: ${error}`);
       }
     };
-    for (const reader of readers) this.#passing.add(reader);
+    for (const reader of readers) this.#temporary.add(reader);
     await Promise.all(readers.map(read));
   }
 
-  #keysWritten(): Written[] {
+  #keysWritten(): WrittenKey[] {
     const persistent = new Set(
       workloadNamespaces.filter(({ kind }) => persistentKinds.test(kind)).map(({ name }) => name),
     );
-    const lastWrites = new Map<string, Written>();
+    const lastWrites = new Map<string, WrittenKey>();
     for (const { namespace, key, action } of this.history.operations) {
       if (key === "" || action.f === "get" || !persistent.has(namespace)) continue;
       lastWrites.set(`${namespace}/${key}`, { namespace, key });
@@ -356,12 +356,12 @@ export class LiveRun {
     return this.counts["statesCompared"] ?? 0;
   }
 
-  #say(line: string): void {
-    this.#options.hear(`${(this.now() / 1000).toFixed(1).padStart(7)} ${line}`);
+  #log(line: string): void {
+    this.#options.log(`${(this.now() / 1000).toFixed(1).padStart(7)} ${line}`);
   }
 }
 
-function readOf({ namespace, key }: Written): Intent {
+function readOf({ namespace, key }: WrittenKey): Intent {
   return {
     namespace,
     key,

@@ -18,7 +18,7 @@ export type Generation = () => number;
 const usedOnce = /^(?:loose-)?members-/;
 
 /** A workload whose keys contain the generation. */
-export class PassingKeys implements Workload {
+export class RotatingKeys implements Workload {
   readonly #inner: Workload;
   readonly #generation: Generation;
   /** Keys of which a value was read, each with its generation. */

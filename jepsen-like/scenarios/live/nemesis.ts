@@ -12,7 +12,7 @@ export type NemesisContext = {
   readonly random: Random;
   readonly leaseMs: number;
   /** Records when the fault takes effect, to measure failover time. */
-  readonly bites: () => void;
+  readonly markStart: () => void;
 };
 
 /** The context of a nemesis that needs the register workloads. */
@@ -54,7 +54,7 @@ export type Outcome =
 export type Nemesis<Context = NemesisContext> = (context: Context) => Promise<Outcome>;
 
 /** There was no victim. */
-export const nobody: Outcome = { kind: "indeterminate", why: "nobody to hit was known" };
+export const noVictim: Outcome = { kind: "indeterminate", why: "nobody to hit was known" };
 
 /** A random node with primaries, preferably not the Raft leader. */
 export async function somePrimary({

@@ -6,7 +6,7 @@ import {
   anyNode,
   type Nemesis,
   type NemesisContext,
-  nobody,
+  noVictim,
   type Outcome,
   shuffled,
   somePrimary,
@@ -34,12 +34,12 @@ export const processNemeses = {
 } as const satisfies Record<string, Nemesis>;
 
 export async function kill(
-  { random, leaseMs, bites }: NemesisContext,
+  { random, leaseMs, markStart }: NemesisContext,
   wanted: readonly (LiveNode | undefined)[],
 ): Promise<Outcome> {
   const nodes = [...new Set(wanted.filter((node) => node !== undefined))];
-  if (nodes.length === 0) return nobody;
-  bites();
+  if (nodes.length === 0) return noVictim;
+  markStart();
   await Promise.all(nodes.map((node) => node.kill()));
   const victims = nodes.map(({ id }) => id);
   return {
@@ -62,9 +62,14 @@ async function halfOfPrimaries({ cluster, random }: NemesisContext): Promise<Liv
   return chosen.map((name) => cluster.node(name));
 }
 
-async function powerLoss({ cluster, random, leaseMs, bites }: NemesisContext): Promise<Outcome> {
+async function powerLoss({
+  cluster,
+  random,
+  leaseMs,
+  markStart,
+}: NemesisContext): Promise<Outcome> {
   const nodes = [...cluster.nodes.values()];
-  bites();
+  markStart();
   await Promise.all(nodes.map((node) => node.kill()));
   return {
     kind: "installed",
@@ -78,11 +83,11 @@ async function powerLoss({ cluster, random, leaseMs, bites }: NemesisContext): P
 }
 
 export async function terminate(
-  { bites }: NemesisContext,
+  { markStart }: NemesisContext,
   node: LiveNode | undefined,
 ): Promise<Outcome> {
-  if (node === undefined) return nobody;
-  bites();
+  if (node === undefined) return noVictim;
+  markStart();
   node.terminate();
   if (!(await node.ended(leaveMsMax))) {
     await node.kill();
@@ -98,13 +103,13 @@ export async function terminate(
   };
 }
 
-async function rollingRestart({ cluster, bites }: NemesisContext): Promise<Outcome> {
-  bites();
+async function rollingRestart({ cluster, markStart }: NemesisContext): Promise<Outcome> {
+  markStart();
   for (const node of cluster.nodes.values()) {
     node.terminate();
     if (!(await node.ended(leaveMsMax))) await node.kill();
     node.revive();
-    const missing = await cluster.untilWhole(backMsMax);
+    const missing = await cluster.untilHealthy(backMsMax);
     if (missing === undefined) continue;
     return { kind: "indeterminate", why: `after the restart of ${node.id}: ${missing}` };
   }
@@ -118,12 +123,12 @@ async function rollingRestart({ cluster, bites }: NemesisContext): Promise<Outco
 }
 
 export async function pause(
-  { leaseMs, bites }: NemesisContext,
+  { leaseMs, markStart }: NemesisContext,
   leases: number,
   node: LiveNode | undefined,
 ): Promise<Outcome> {
-  if (node === undefined) return nobody;
-  bites();
+  if (node === undefined) return noVictim;
+  markStart();
   node.pause();
   return {
     kind: "installed",
@@ -136,11 +141,11 @@ export async function pause(
 
 /** The node comes back without its disk, so it cannot vote; later it gets the disk back. */
 async function restartEmpty(
-  { leaseMs, bites }: NemesisContext,
+  { leaseMs, markStart }: NemesisContext,
   node: LiveNode | undefined,
 ): Promise<Outcome> {
-  if (node === undefined) return nobody;
-  bites();
+  if (node === undefined) return noVictim;
+  markStart();
   await node.kill();
   node.takeDisk();
   node.start();
@@ -151,7 +156,7 @@ async function restartEmpty(
     lastsMs: 5 * leaseMs,
     undo: async () => {
       await node.kill();
-      node.putDiskBack();
+      node.restoreDisk();
       node.start();
     },
   };

@@ -40,7 +40,7 @@ export async function runLive(options: LiveOptions): Promise<LiveReport> {
   await using cluster = await LiveCluster.start({ nodes, shards, leaseMs, basePort });
   await using run = new LiveRun(cluster, scenario, options);
   const failures: LiveFailure[] = [];
-  const judge = (check: () => void): void => {
+  const runCheck = (check: () => void): void => {
     try {
       check();
     } catch (error) {
@@ -48,13 +48,13 @@ export async function runLive(options: LiveOptions): Promise<LiveReport> {
     }
   };
   try {
-    await within(options.seconds * 1000 + extraMsMax, run.go());
+    await within(options.seconds * 1000 + extraMsMax, run.run());
   } catch (error) {
     failures.push(failureOf(error, options));
   }
   const coverage = { ...coverageOf(run), ...(await metricsOf(cluster)) };
-  judge(() => checkHistory(run.history, workloadNamespaces, factsOf(run)));
-  judge(() => {
+  runCheck(() => checkHistory(run.history, workloadNamespaces, factsOf(run)));
+  runCheck(() => {
     const { answered, refused } = checkCutOff(run.history, run.cutOffs);
     Object.assign(coverage, { probesAnswered: answered, probesRefused: refused });
   });
@@ -64,7 +64,7 @@ export async function runLive(options: LiveOptions): Promise<LiveReport> {
     writeFileSync(options.history, historyText(run.history, implied));
     writeFileSync(eventsPathOf(options.history), eventsText(events));
   }
-  if (failures.length > 0) options.hear(`the nodes' data stays in ${cluster.keepData()}`);
+  if (failures.length > 0) options.log(`the nodes' data stays in ${cluster.keepData()}`);
   return reportOf(options, run, { failures, coverage, events });
 }
 
@@ -111,7 +111,7 @@ function factsOf({ watch, shards, episodes }: LiveRun): Parameters<typeof checkH
 }
 
 function coverageOf({ watch, counts, history }: LiveRun): Record<string, number> {
-  const many = history.operations.filter(({ attempts }) => attempts > 1).length;
+  const retried = history.operations.filter(({ attempts }) => attempts > 1).length;
   const counted = watch.losses.filter(({ lostCount }) => lostCount !== undefined);
   const lost = counted.reduce((sum, { lostCount = 0 }) => sum + lostCount, 0);
   return {
@@ -124,7 +124,7 @@ function coverageOf({ watch, counts, history }: LiveRun): Record<string, number>
     lossRecords: watch.losses.length,
     lossesCounted: counted.length,
     recordsLost: lost,
-    retriedOperations: many,
+    retriedOperations: retried,
     ...counts,
   };
 }
@@ -157,8 +157,8 @@ function eventsOf(run: LiveRun): RunEvent[] {
 function failureOf(error: unknown, { scenario, seed }: LiveOptions): LiveFailure {
   if (error instanceof HarnessFailure) throw error;
   if (!(error instanceof Violation)) {
-    const why = error instanceof Error ? (error.stack ?? error.message) : String(error);
-    throw new HarnessFailure(`the run failed by itself: ${why}`, { cause: error });
+    const reason = error instanceof Error ? (error.stack ?? error.message) : String(error);
+    throw new HarnessFailure(`the run failed by itself: ${reason}`, { cause: error });
   }
   const replay = `npm run chaos -- --world live --scenario ${scenario} --seed ${seed}`;
   return { seed, invariant: error.invariant, message: error.message, replay };
@@ -167,8 +167,8 @@ function failureOf(error: unknown, { scenario, seed }: LiveOptions): LiveFailure
 async function within<T>(ms: number, work: Promise<T>): Promise<T> {
   let timer: NodeJS.Timeout | undefined;
   const late = new Promise<never>((_, reject) => {
-    const why = new HarnessFailure(`the run did not end within ${ms} ms`);
-    timer = setTimeout(() => reject(why), ms);
+    const reason = new HarnessFailure(`the run did not end within ${ms} ms`);
+    timer = setTimeout(() => reject(reason), ms);
   });
   try {
     return await Promise.race([work, late]);

@@ -46,7 +46,7 @@ export class ClusterWatch {
 
   /** Starts polling once a second. */
   start(): void {
-    this.#running = this.#look();
+    this.#running = this.#poll();
   }
 
   /** Stops polling and reads once more. Returns false if no node responded. */
@@ -62,8 +62,8 @@ export class ClusterWatch {
 
   /** When a shard started empty: at these times of the run at the latest. */
   coldStartsOf(shard: number): number[] {
-    const ours = this.rows.filter((row) => row.kind === "cold-start" && row.shards.includes(shard));
-    return ours.map((row) => row.at - roundingMs);
+    const rows = this.rows.filter((row) => row.kind === "cold-start" && row.shards.includes(shard));
+    return rows.map((row) => row.at - roundingMs);
   }
 
   /** Counts the events of a kind, once for each shard. */
@@ -106,7 +106,7 @@ export class ClusterWatch {
     return rows !== undefined && losses !== undefined;
   }
 
-  async #look(): Promise<void> {
+  async #poll(): Promise<void> {
     const { signal } = this.#stopped;
     while (!signal.aborted) {
       await this.read();

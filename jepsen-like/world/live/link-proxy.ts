@@ -31,7 +31,7 @@ export class LinkProxy {
   private constructor(server: Server, target: number) {
     this.#server = server;
     this.#target = target;
-    server.on("connection", (inside: Socket) => this.#take(inside));
+    server.on("connection", (inside: Socket) => this.#accept(inside));
   }
 
   /** Listens on `port` of loopback and connects to `target`, another port there. */
@@ -63,7 +63,7 @@ export class LinkProxy {
     for (const connection of this.#connections) connection.reset();
   }
 
-  #take(inside: Socket): void {
+  #accept(inside: Socket): void {
     if (this.#shape.kind === "cut") {
       inside.on("error", () => undefined);
       inside.resetAndDestroy();
@@ -129,14 +129,14 @@ function shapeOf(shape: LinkShape, outward: boolean): PipeShape {
 }
 
 /** A chunk in flight. One without bytes marks the end of the connection. */
-type Piece = { readonly bytes: Buffer | undefined; readonly due: number };
+type Chunk = { readonly bytes: Buffer | undefined; readonly due: number };
 
 /** One direction of a connection. */
 class Pipe {
   readonly #source: Socket;
   readonly #sink: Socket;
   readonly #shape: () => PipeShape;
-  readonly #pieces: Piece[] = [];
+  readonly #chunks: Chunk[] = [];
   #waitingBytes = 0;
   #freeAt = 0;
   #blocked = false;
@@ -154,36 +154,36 @@ class Pipe {
   drop(): void {
     clearTimeout(this.#timer);
     this.#timer = undefined;
-    this.#pieces.length = 0;
+    this.#chunks.length = 0;
   }
 
   /** Sends everything that may pass now. */
   pump(): void {
     if (this.#timer !== undefined || this.#blocked) return;
     for (;;) {
-      const [piece] = this.#pieces;
+      const [chunk] = this.#chunks;
       const { held, msPerByte } = this.#shape();
-      if (piece === undefined || held) return;
-      const wait = Math.max(piece.due, this.#freeAt) - performance.now();
+      if (chunk === undefined || held) return;
+      const wait = Math.max(chunk.due, this.#freeAt) - performance.now();
       if (wait > 0) {
         this.#later(wait);
         return;
       }
-      this.#pieces.shift();
-      this.#freeAt = performance.now() + msPerByte * (piece.bytes?.length ?? 0);
-      if (!this.#pass(piece)) return;
+      this.#chunks.shift();
+      this.#freeAt = performance.now() + msPerByte * (chunk.bytes?.length ?? 0);
+      if (!this.#pass(chunk)) return;
     }
   }
 
   #push(bytes: Buffer | undefined): void {
-    this.#pieces.push({ bytes, due: performance.now() + this.#shape().delayMs });
+    this.#chunks.push({ bytes, due: performance.now() + this.#shape().delayMs });
     this.#waitingBytes += bytes?.length ?? 0;
     if (this.#waitingBytes > waitingBytesMax) this.#source.pause();
     this.pump();
   }
 
   /** Returns false if the sink is full or closed. */
-  #pass({ bytes }: Piece): boolean {
+  #pass({ bytes }: Chunk): boolean {
     if (bytes === undefined) {
       this.#sink.destroySoon();
       return false;

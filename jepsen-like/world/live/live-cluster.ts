@@ -7,7 +7,7 @@ import type { ShardView } from "../../../src/sdk/map/shard-view.js";
 import { problemOf } from "../../../test/support/cluster-health.js";
 import { ClusterLauncher } from "../../../test/support/cluster-launcher.js";
 import { LiveNetwork } from "./live-network.js";
-import { LiveNode, type UnexpectedEnd } from "./live-node.js";
+import { LiveNode, type UnexpectedExit } from "./live-node.js";
 import { Operator } from "./operator.js";
 import { ReservedPorts } from "./reserved-ports.js";
 import { RunDirectory } from "./run-directory.js";
@@ -33,7 +33,7 @@ export class LiveCluster implements AsyncDisposable {
   readonly network: LiveNetwork;
   readonly operator: Operator;
   /** Processes that ended although no fault had hit them. */
-  readonly unexpectedEnds: readonly UnexpectedEnd[];
+  readonly unexpectedExits: readonly UnexpectedExit[];
   readonly #directory: RunDirectory;
   readonly #ports: ReservedPorts;
 
@@ -41,14 +41,14 @@ export class LiveCluster implements AsyncDisposable {
     readonly options: LiveClusterOptions;
     readonly nodes: readonly LiveNode[];
     readonly network: LiveNetwork;
-    readonly unexpectedEnds: readonly UnexpectedEnd[];
+    readonly unexpectedExits: readonly UnexpectedExit[];
     readonly directory: RunDirectory;
     readonly ports: ReservedPorts;
   }) {
     this.options = parts.options;
     this.nodes = new Map(parts.nodes.map((node) => [node.id, node]));
     this.network = parts.network;
-    this.unexpectedEnds = parts.unexpectedEnds;
+    this.unexpectedExits = parts.unexpectedExits;
     this.#directory = parts.directory;
     this.#ports = parts.ports;
     this.operator = new Operator(new Map(parts.nodes.map((node) => [node.id, node.address])));
@@ -74,11 +74,11 @@ export class LiveCluster implements AsyncDisposable {
       const redisProxy = `127.0.0.1:${ports.redis(at, "proxy")}`;
       return { memory, shards, leaseMs, redis, redisProxy, ...proxied, ...options.config };
     });
-    const unexpectedEnds: UnexpectedEnd[] = [];
-    const unexpected = (end: UnexpectedEnd): void => void unexpectedEnds.push(end);
+    const unexpectedExits: UnexpectedExit[] = [];
+    const unexpected = (end: UnexpectedExit): void => void unexpectedExits.push(end);
     const nodes = launcher.programs.map((program) => new LiveNode(program, directory, unexpected));
     for (const node of nodes) node.start();
-    return new LiveCluster({ options, nodes, network, unexpectedEnds, directory, ports });
+    return new LiveCluster({ options, nodes, network, unexpectedExits, directory, ports });
   }
 
   /** The addresses for clients. */
@@ -122,17 +122,17 @@ export class LiveCluster implements AsyncDisposable {
 
   /**
    * Waits until the cluster is healthy; returns what is still missing at the end, or undefined.
-   * @param receive called with what is missing, whenever that changes
+   * @param onChange called with what is missing, whenever that changes
    */
-  async untilWhole(
+  async untilHealthy(
     msMax: number,
-    receive: (missing: string) => void = () => undefined,
+    onChange: (missing: string) => void = () => undefined,
   ): Promise<string | undefined> {
     const deadline = performance.now() + msMax;
     for (let last = ""; ; ) {
       const missing = this.#missing(await this.operator.status());
       if (missing === undefined) return undefined;
-      if (missing !== last) receive(missing);
+      if (missing !== last) onChange(missing);
       last = missing;
       if (performance.now() > deadline) return missing;
       await delay(pollMs);
@@ -146,8 +146,8 @@ export class LiveCluster implements AsyncDisposable {
   }
 
   /** The last output of every node. */
-  lastWords(lines: number): string[] {
-    return [...this.nodes.values()].flatMap((node) => node.lastWords(lines));
+  lastOutput(lines: number): string[] {
+    return [...this.nodes.values()].flatMap((node) => node.lastOutput(lines));
   }
 
   /** Ends every process, and removes the data unless it is to be kept. */
@@ -170,10 +170,10 @@ export class LiveCluster implements AsyncDisposable {
 }
 
 /** Retries until there is a result, up to a limit. */
-async function retryUntilSuccess<T>(ask: () => Promise<T | undefined>): Promise<T | undefined> {
-  for (let asked = 1; ; asked++) {
-    const answer = await ask();
-    if (answer !== undefined || asked === attemptsMax) return answer;
+async function retryUntilSuccess<T>(query: () => Promise<T | undefined>): Promise<T | undefined> {
+  for (let attempts = 1; ; attempts++) {
+    const result = await query();
+    if (result !== undefined || attempts === attemptsMax) return result;
     await delay(pollMs);
   }
 }

@@ -24,7 +24,7 @@ const goneMsMax = 20_000;
 const isStored = (name: string): boolean => name !== "config.json" && !name.startsWith("node.");
 
 /** An unexpected process exit. */
-export type UnexpectedEnd = { readonly node: string; readonly how: string };
+export type UnexpectedExit = { readonly node: string; readonly how: string };
 
 /** How a node's disk misbehaves; see faulty-disk.mjs. */
 export type DiskFault = {
@@ -44,7 +44,7 @@ export class LiveNode {
   constructor(
     program: NodeProgram,
     directory: RunDirectory,
-    unexpected: (end: UnexpectedEnd) => void,
+    unexpected: (end: UnexpectedExit) => void,
   ) {
     this.id = program.id;
     this.#program = program;
@@ -89,19 +89,19 @@ export class LiveNode {
 
   /** Kills it; resolves when it is gone. */
   async kill(): Promise<void> {
-    this.mayEnd();
+    this.allowExit();
     this.#program.kill();
     await this.ended(goneMsMax);
   }
 
   /** Starts a graceful shutdown without waiting for it. */
   terminate(): void {
-    this.mayEnd();
+    this.allowExit();
     this.#program.terminate();
   }
 
   /** Allows the process to exit, because it need not survive the injected fault. */
-  mayEnd(): void {
+  allowExit(): void {
     this.#mayExit = true;
   }
 
@@ -171,7 +171,7 @@ export class LiveNode {
   }
 
   /** Replaces the current disk by the one that was set aside. */
-  putDiskBack(): void {
+  restoreDisk(): void {
     const { directory } = this.#program.planned;
     this.emptyDisk();
     moveStored(`${directory}.aside`, directory);
@@ -205,7 +205,7 @@ export class LiveNode {
   }
 
   /** The last lines of its output. */
-  lastWords(lines: number): string[] {
+  lastOutput(lines: number): string[] {
     const texts = ["node.out", "node.log"].flatMap((name) => {
       try {
         const path = join(this.#program.planned.directory, name);

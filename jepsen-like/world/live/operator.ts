@@ -51,26 +51,26 @@ export class Operator implements Disposable {
 
   /** The current lease, which a slow machine lengthens; undefined when no node responds. */
   async leaseMs(): Promise<number | undefined> {
-    const settings = await this.#ask(admin.getCluster, {});
+    const settings = await this.#query(admin.getCluster, {});
     return settings && Number(settings.lease);
   }
 
   /** All shards as of now; undefined when no node responds. */
   async shards(): Promise<readonly ShardView[] | undefined> {
-    const reply = await this.#ask(admin.listShards, { ids: [] });
+    const reply = await this.#query(admin.listShards, { ids: [] });
     const views = reply?.shards.map((shard) => shardViewOf(shard.record ?? {}));
     return views?.sort((a, b) => a.id - b.id);
   }
 
   /** Rows of the cluster's history beyond an index; undefined when no node responds. */
   async historyAfter(index: number): Promise<readonly cache.v1.HistoryRow.$Shape[] | undefined> {
-    const reply = await this.#ask(admin.listHistory, { limit: 0, afterIndex: index });
+    const reply = await this.#query(admin.listHistory, { limit: 0, afterIndex: index });
     return reply?.rows;
   }
 
   /** All loss records; undefined when no node responds. */
   async losses(): Promise<readonly cache.v1.Loss.$Shape[] | undefined> {
-    return (await this.#ask(admin.listLosses, {}))?.losses;
+    return (await this.#query(admin.listLosses, {}))?.losses;
   }
 
   /** Creates a namespace, and returns its id. @throws {CacheError} if it fails on every node */
@@ -118,7 +118,7 @@ export class Operator implements Disposable {
   }
 
   /** Returns the first successful response from any node. */
-  async #ask<Request, Reply>(
+  async #query<Request, Reply>(
     method: UnaryMethod<Request, Reply>,
     request: Request,
   ): Promise<Reply | undefined> {

@@ -73,18 +73,18 @@ export class SdkClient implements AsyncDisposable {
 
   async #perform(
     client: CacheClient,
-    asked: { readonly id: number; readonly intent: Intent; readonly random: Random },
+    task: { readonly id: number; readonly intent: Intent; readonly random: Random },
   ): Promise<Operation> {
     const { world } = this.#options;
-    const { namespace, key, action, insync, linearizable, hasty } = asked.intent;
+    const { namespace, key, action, insync, linearizable, hasty } = task.intent;
     const [least, most] = shortDeadlinesMs;
-    const timeoutMs = hasty === true ? asked.random.between(least, most) : deadlineMs;
+    const timeoutMs = hasty === true ? task.random.between(least, most) : deadlineMs;
     const invokedAt = world.now();
-    const started = { client: asked.id, namespace, key, action, insync, linearizable, invokedAt };
+    const started = { client: task.id, namespace, key, action, insync, linearizable, invokedAt };
     const operation = world.history.begin(started);
     operation.attempts = 1;
     try {
-      operation.answer = await responseOf(client, asked.intent, timeoutMs);
+      operation.answer = await responseOf(client, task.intent, timeoutMs);
       operation.ending = "ok";
     } catch (error) {
       if (!(error instanceof CacheError)) throw error;

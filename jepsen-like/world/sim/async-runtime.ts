@@ -9,7 +9,7 @@ import type { RunningNode } from "./sim-node.js";
 type Callback = () => void;
 
 const { nextTick } = process;
-const wholeCheckMs = 1000;
+const clusterCheckMs = 1000;
 
 /** What `setTimeout` and `setInterval` return in a simulated process. */
 class VirtualTimeout {
@@ -83,8 +83,8 @@ export class AsyncRuntime implements Disposable {
       await new Promise<void>((resolve) => nextTick(resolve));
       this.#current = undefined;
       if (cluster.now < checkAt) continue;
-      checkAt = cluster.now + wholeCheckMs;
-      cluster.checkWhole();
+      checkAt = cluster.now + clusterCheckMs;
+      cluster.checkCluster();
     }
     return work;
   }

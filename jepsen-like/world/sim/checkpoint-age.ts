@@ -10,7 +10,7 @@ import type { SimClock } from "./sim-clock.js";
  * The wall clock of one machine, at the moments when its processes write and read their
  * checkpoints.
  */
-export class KeptTime {
+export class CheckpointAge {
   #writtenAt = Number.NEGATIVE_INFINITY;
   #isUnknown = false;
 

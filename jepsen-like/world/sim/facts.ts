@@ -18,13 +18,13 @@ export type Facts = {
   /** Processes that exited because their node was removed from the cluster. */
   removals: number;
   /** Processes that exited because of a duplicate node ID. */
-  namesakesEnded: number;
+  duplicateIdExits: number;
   /** Processes that were paused exactly inside a phase of a handover. */
   phasePauses: number;
   /** Calls that waited for a paused process, which served them after it resumed. */
   callsBehindPause: number;
   /** Probe calls that succeeded. */
-  probeAnswers: number;
+  probeReplies: number;
   /** Mutations that were deduplicated. */
   repeated: number;
   /** Items that were evicted, on every replica. */
@@ -42,7 +42,7 @@ export type Facts = {
   /** Redis transactions whose replies were checked. */
   redisTransactions: number;
   /** Replicas written to shutdown checkpoints. */
-  copiesKept: number;
+  replicasCheckpointed: number;
 };
 
 export function noFacts(): Facts {
@@ -54,10 +54,10 @@ export function noFacts(): Facts {
     tornTails: 0,
     refusedStores: 0,
     removals: 0,
-    namesakesEnded: 0,
+    duplicateIdExits: 0,
     phasePauses: 0,
     callsBehindPause: 0,
-    probeAnswers: 0,
+    probeReplies: 0,
     repeated: 0,
     evictions: 0,
     redirects: 0,
@@ -68,6 +68,6 @@ export function noFacts(): Facts {
     loadLeases: 0,
     fencedFills: 0,
     redisTransactions: 0,
-    copiesKept: 0,
+    replicasCheckpointed: 0,
   };
 }

@@ -12,9 +12,9 @@ export class LimitedOrigin {
   /** The duration of a load in milliseconds; infinite if it never completes. */
   loadMs = 20;
   #running = new Set<object>();
-  /** All loads so far, and their peak concurrency since the last {@link forget}. */
+  /** All loads so far, and their peak concurrency since the last {@link reset}. */
   loads = 0;
-  most = 0;
+  peak = 0;
 
   /** @param nodes the nodes of the cluster that enforces the budget */
   constructor(scheduler: Scheduler, nodes: Iterable<SimNode>) {
@@ -33,8 +33,8 @@ export class LimitedOrigin {
   }
 
   /** Resets the measurements. */
-  forget(): void {
-    this.most = this.#running.size;
+  reset(): void {
+    this.peak = this.#running.size;
     this.loads = 0;
   }
 
@@ -43,7 +43,7 @@ export class LimitedOrigin {
     const load = {};
     const running = this.#running;
     running.add(load);
-    this.most = Math.max(this.most, running.size);
+    this.peak = Math.max(this.peak, running.size);
     const { budget } = this;
     demand(budget === 0 || running.size <= 2 * budget, "I27", () => {
       return `${running.size} loads run at an origin with a budget of ${budget}`;
@@ -52,11 +52,11 @@ export class LimitedOrigin {
   }
 
   /** Loads a value with a timeout; `done` receives whether it succeeded. */
-  load(timeoutMs: number, done: (worked: boolean) => void, isPermitted = true): void {
-    const works = this.loadMs <= timeoutMs;
+  load(timeoutMs: number, done: (succeeded: boolean) => void, isPermitted = true): void {
+    const succeeds = this.loadMs <= timeoutMs;
     const takesMs = Math.min(this.loadMs, timeoutMs);
     this.loads++;
     if (isPermitted) this.occupy(takesMs);
-    this.#scheduler.after(takesMs, () => done(works));
+    this.#scheduler.after(takesMs, () => done(succeeds));
   }
 }

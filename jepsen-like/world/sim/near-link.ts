@@ -20,25 +20,25 @@ import type { RunningNode, SimNode } from "./sim-node.js";
 export type NearLinkOptions = {
   readonly scheduler: Scheduler;
   readonly random: Random;
-  readonly door: SimListener;
+  readonly listener: SimListener;
   readonly nodes: ReadonlyMap<NodeId, SimNode>;
   readonly facts: Facts;
   /** Whether the client receives nothing from a node for now. Its own messages arrive. */
-  readonly isDeafTo: (node: NodeId) => boolean;
+  readonly isBlocked: (node: NodeId) => boolean;
 };
 
 /** The streams of one process; created once, as in a server. */
 const streams = new WeakMap<RunningNode, SubscribeStreams>();
 
 function streamsOf(node: RunningNode): SubscribeStreams {
-  let made = streams.get(node);
-  if (made === undefined) {
+  let existing = streams.get(node);
+  if (existing === undefined) {
     const { logger } = node.driver.options.ports;
     const context = { clock: node.clock, logger, guard: openGuard };
-    made = new SubscribeStreams(context, node.invalidation.subscriptions);
-    streams.set(node, made);
+    existing = new SubscribeStreams(context, node.invalidation.subscriptions);
+    streams.set(node, existing);
   }
-  return made;
+  return existing;
 }
 
 /** How often a stopped connection is checked, and after how long it may break. */
@@ -52,27 +52,27 @@ const bufferedMax = 4;
 
 /** Connects a client to nodes by their simulated addresses. */
 export function nearLink(options: NearLinkOptions): NearConnect {
-  const { scheduler, random, door, nodes, facts } = options;
+  const { scheduler, random, listener, nodes, facts } = options;
   return (address, { message, ended }) => {
     const id = nodeId(address.split(":")[0] ?? "");
     const node = nodes.get(id)?.running;
-    let isOver = node === undefined;
+    let isClosed = node === undefined;
     const end = (): void => {
-      if (isOver) return;
-      isOver = true;
+      if (isClosed) return;
+      isClosed = true;
       node?.process.run("client", () => call.emit("cancelled"));
       ended();
     };
     if (node === undefined) scheduler.after(random.float() * pollMs, ended);
-    const isCut = (): boolean => door.isCut(id);
-    const patience = breakMsMin + random.float() * (breakMsMax - breakMsMin);
-    const lives = (): boolean => !isOver && node?.process.alive === true;
-    const way = { scheduler, random, isCut, lives, end, patience };
-    const up = new OneWay(way, (frame) => {
+    const isCut = (): boolean => listener.isCut(id);
+    const stallMs = breakMsMin + random.float() * (breakMsMax - breakMsMin);
+    const isAlive = (): boolean => !isClosed && node?.process.alive === true;
+    const link = { scheduler, random, isCut, isAlive, end, stallMs };
+    const up = new OneWay(link, (frame) => {
       node?.process.run("client", () => call.emit("data", Buffer.from(frame)));
     });
-    const isHeld = (): boolean => isCut() || options.isDeafTo(id);
-    const down = new OneWay({ ...way, isCut: isHeld }, (frame) => {
+    const isHeld = (): boolean => isCut() || options.isBlocked(id);
+    const down = new OneWay({ ...link, isCut: isHeld }, (frame) => {
       const response = cache.v1.SubscribeResponse.decode(frame);
       for (const { events, gap } of response.shards) {
         facts.nearEvents += events.length;
@@ -102,26 +102,26 @@ export function nearLink(options: NearLinkOptions): NearConnect {
   };
 }
 
-type Way = {
+type LinkOptions = {
   readonly scheduler: Scheduler;
   readonly random: Random;
   readonly isCut: () => boolean;
-  readonly lives: () => boolean;
+  readonly isAlive: () => boolean;
   readonly end: () => void;
   /** How long the connection may stall before it breaks. */
-  readonly patience: number;
+  readonly stallMs: number;
 };
 
 /** One direction of a connection: ordered, delayed, and held back while the link is cut. */
 class OneWay {
-  readonly #way: Way;
+  readonly #link: LinkOptions;
   readonly #deliver: (frame: Uint8Array) => void;
   readonly #queue: { readonly frame: Uint8Array; at: number }[] = [];
   #isWaiting = false;
-  #stillSince: number | undefined;
+  #stalledSince: number | undefined;
 
-  constructor(way: Way, deliver: (frame: Uint8Array) => void) {
-    this.#way = way;
+  constructor(link: LinkOptions, deliver: (frame: Uint8Array) => void) {
+    this.#link = link;
     this.#deliver = deliver;
   }
 
@@ -130,7 +130,7 @@ class OneWay {
   }
 
   send(frame: Uint8Array): void {
-    const { scheduler, random } = this.#way;
+    const { scheduler, random } = this.#link;
     const delay = random.chance(0.05) ? random.float() * 100 : 0.05 + random.float() * 0.5;
     this.#queue.push({ frame, at: scheduler.now + delay });
     this.#wait();
@@ -140,7 +140,7 @@ class OneWay {
     const next = this.#queue[0];
     if (next === undefined || this.#isWaiting) return;
     this.#isWaiting = true;
-    const { scheduler, isCut } = this.#way;
+    const { scheduler, isCut } = this.#link;
     const at = isCut() ? scheduler.now + pollMs : Math.max(next.at, scheduler.now);
     scheduler.at(at, () => {
       this.#isWaiting = false;
@@ -150,12 +150,12 @@ class OneWay {
   }
 
   #pass(): void {
-    const { scheduler, isCut, lives, end, patience } = this.#way;
+    const { scheduler, isCut, isAlive, end, stallMs } = this.#link;
     if (isCut()) {
-      this.#stillSince ??= scheduler.now;
-      if (scheduler.now - this.#stillSince < patience) return;
-    } else this.#stillSince = undefined;
-    if (!lives() || this.#stillSince !== undefined) {
+      this.#stalledSince ??= scheduler.now;
+      if (scheduler.now - this.#stalledSince < stallMs) return;
+    } else this.#stalledSince = undefined;
+    if (!isAlive() || this.#stalledSince !== undefined) {
       this.#queue.length = 0;
       end();
       return;

@@ -49,13 +49,13 @@ export class Recording {
     const { now } = cluster;
     const seen = new Set<string>();
     for (const { process, driver } of [...cluster.nodes.values()].flatMap((n) => n.processes())) {
-      for (const copy of driver.copies()) {
-        if (!process.observe(() => copy.mayServe())) continue;
-        const epoch = copy.record?.epoch ?? 0;
-        const name = `${copy.shard} ${epoch} ${driver.self}`;
+      for (const replica of driver.copies()) {
+        if (!process.observe(() => replica.mayServe())) continue;
+        const epoch = replica.record?.epoch ?? 0;
+        const name = `${replica.shard} ${epoch} ${driver.self}`;
         seen.add(name);
         if (this.#serving.has(name)) continue;
-        const span = { shard: copy.shard, epoch, node: driver.self, at: now, until: null };
+        const span = { shard: replica.shard, epoch, node: driver.self, at: now, until: null };
         const event: ServingEvent = { kind: "serving", ...span };
         this.#serving.set(name, event);
         this.events.push(event);

@@ -1,7 +1,7 @@
 // Redis commands as the requests that a node sends to a shard's primary, and their replies.
 
 import { fromUtf8, utf8 } from "../../../src/base/bytes.js";
-import { spokenVersions } from "../../../src/model/cluster-version.js";
+import { supportedVersions } from "../../../src/model/cluster-version.js";
 import type { StepRequest } from "../../../src/model/data-request.js";
 import { itemCommand } from "../../../src/redis/commands/item-commands.js";
 import { decodeResult, PreparedCall } from "../../../src/redis/steps.js";
@@ -29,7 +29,7 @@ export function redisRequest(
     : ({ kind: "commands", commands: encoded } as const);
   const call = new PreparedCall(
     { version: 2, watched: [], isKept: false, work },
-    spokenVersions.newest,
+    supportedVersions.newest,
   );
   const key = utf8(commands[0]?.[1] ?? "");
   const rest = { writeConcern: undefined, identity: undefined, ...more };

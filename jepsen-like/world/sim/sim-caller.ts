@@ -6,7 +6,7 @@ import { utf8 } from "../../../src/base/bytes.js";
 import type { Random } from "../../../src/base/random.js";
 import type { DataRequest, GetReply } from "../../../src/model/data-request.js";
 import type { NodeId } from "../../../src/model/ids.js";
-import { OriginRateLimiter } from "../../../src/sdk/load/origin-pace.js";
+import { OriginRateLimiter } from "../../../src/sdk/load/origin-rate-limiter.js";
 import type { LimitedOrigin } from "./limited-origin.js";
 import type { Scheduler } from "./scheduler.js";
 import type { Attempt, SimListener } from "./sim-listener.js";
@@ -15,7 +15,7 @@ import type { SimNode } from "./sim-node.js";
 export type SimCallerOptions = {
   readonly scheduler: Scheduler;
   readonly random: Random;
-  readonly door: SimListener;
+  readonly listener: SimListener;
   readonly nodes: ReadonlyMap<NodeId, SimNode>;
   readonly origin: LimitedOrigin;
   readonly namespace: string;
@@ -36,85 +36,85 @@ export class SimCaller {
     this.pace = new OriginRateLimiter(() => options.random.float());
   }
 
-  /** @param patienceMs for the whole call, and for a load */
-  getOrLoad(key: string, patienceMs: number, done: (end: CallEnd) => void): void {
-    this.#ask(
-      { key, patienceMs, until: this.#options.scheduler.now + patienceMs, done },
+  /** @param timeoutMs for the whole call, and for a load */
+  getOrLoad(key: string, timeoutMs: number, done: (end: CallEnd) => void): void {
+    this.#request(
+      { key, timeoutMs, until: this.#options.scheduler.now + timeoutMs, done },
       new Set(),
     );
   }
 
-  /** @param silent the nodes that failed since the last response; if all have, the cache is down */
-  #ask(call: Call, silent: ReadonlySet<NodeId>): void {
-    const { scheduler, random, door, nodes } = this.#options;
+  /** @param failed the nodes that failed since the last response; if all have, the cache is down */
+  #request(call: Call, failed: ReadonlySet<NodeId>): void {
+    const { scheduler, random, listener, nodes } = this.#options;
     const leftMs = call.until - scheduler.now;
     if (leftMs <= 0) {
       call.done("busy");
       return;
     }
-    if (silent.size === nodes.size) {
-      this.#loadAlone(call, leftMs);
+    if (failed.size === nodes.size) {
+      this.#loadUncached(call, leftMs);
       return;
     }
-    const to = random.pick([...nodes.keys()].filter((node) => !silent.has(node)));
+    const to = random.pick([...nodes.keys()].filter((node) => !failed.has(node)));
     const waitMs = Math.min(Math.ceil(leftMs), attemptMs - 100);
     const request: DataRequest = {
       kind: "load",
       namespace: this.#options.namespace,
       key: utf8(call.key),
       lease: "if-miss-or-stale",
-      leaseMs: call.patienceMs,
+      leaseMs: call.timeoutMs,
       waitMs,
       acceptStale: true,
       near: false,
     };
-    door.ask(to, { kind: "data", request, epoch: 0 }, attemptMs, (attempt) => {
+    listener.ask(to, { kind: "data", request, epoch: 0 }, attemptMs, (attempt) => {
       const reply = attempt.kind === "reply" ? attempt.reply : undefined;
       if (reply?.kind === "get") {
-        this.#learn(to);
-        this.#answered(call, reply);
+        this.#updateRate(to);
+        this.#onReply(call, reply);
         return;
       }
-      const without = attempt.kind === "error" ? new Set<NodeId>() : new Set([...silent, to]);
-      scheduler.after(random.float() * pauseMs, () => this.#ask(call, without));
+      const without = attempt.kind === "error" ? new Set<NodeId>() : new Set([...failed, to]);
+      scheduler.after(random.float() * pauseMs, () => this.#request(call, without));
     });
   }
 
   /** The node's reply carries the fallback load rate, as in its request streams. */
-  #learn(node: NodeId): void {
+  #updateRate(node: NodeId): void {
     const { nodes, namespace, scheduler } = this.#options;
     const rate = nodes.get(node)?.running?.services.shards.loadRate(this, namespace);
     this.pace.setRate(node, rate ?? 0, scheduler.now);
   }
 
-  #answered(call: Call, { status, lease }: GetReply): void {
+  #onReply(call: Call, { status, lease }: GetReply): void {
     if (lease === undefined) {
-      if (status === "LOADING") this.#ask(call, new Set());
+      if (status === "LOADING") this.#request(call, new Set());
       else call.done(status === "NEGATIVE" ? "absent" : "cached");
       return;
     }
-    this.#options.origin.load(lease.leaseMs, (worked) => {
-      const loaded = worked
+    this.#options.origin.load(lease.leaseMs, (succeeded) => {
+      const loaded = succeeded
         ? ({ kind: "value", value: utf8("row") } as const)
         : ({ kind: "failed" } as const);
       this.#fill(call.key, lease.stamp, loaded);
       if (status === "STALE") call.done("cached");
-      else call.done(worked ? "loaded" : "failed");
+      else call.done(succeeded ? "loaded" : "failed");
     });
   }
 
-  #loadAlone(call: Call, leftMs: number): void {
+  #loadUncached(call: Call, leftMs: number): void {
     const { scheduler, origin } = this.#options;
-    const turnMs = this.pace.take(scheduler.now, leftMs);
-    if (turnMs === undefined) {
+    const waitMs = this.pace.take(scheduler.now, leftMs);
+    if (waitMs === undefined) {
       call.done("busy");
       return;
     }
-    scheduler.after(turnMs, () => {
+    scheduler.after(waitMs, () => {
       // No node granted a permit, so the load counts against no budget.
       const isPermitted = false;
-      const end = (worked: boolean): void => call.done(worked ? "loaded" : "failed");
-      origin.load(call.patienceMs, end, isPermitted);
+      const end = (succeeded: boolean): void => call.done(succeeded ? "loaded" : "failed");
+      origin.load(call.timeoutMs, end, isPermitted);
     });
   }
 
@@ -124,7 +124,7 @@ export class SimCaller {
     loaded: Extract<DataRequest, { kind: "fill" }>["loaded"],
     tries = 3,
   ): void {
-    const { door, random, nodes, namespace } = this.#options;
+    const { listener, random, nodes, namespace } = this.#options;
     const request: DataRequest = {
       kind: "fill",
       namespace,
@@ -142,13 +142,13 @@ export class SimCaller {
       if (attempt.kind !== "reply" && tries > 1) this.#fill(key, lease, loaded, tries - 1);
     };
     const to = random.pick([...nodes.keys()]);
-    door.ask(to, { kind: "data", request, epoch: 0 }, attemptMs, again);
+    listener.ask(to, { kind: "data", request, epoch: 0 }, attemptMs, again);
   }
 }
 
 type Call = {
   readonly key: string;
-  readonly patienceMs: number;
+  readonly timeoutMs: number;
   readonly until: number;
   readonly done: (end: CallEnd) => void;
 };

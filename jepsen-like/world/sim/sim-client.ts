@@ -11,7 +11,7 @@ import type { ReceiptPart } from "../../../src/service/invalidation/receipt-part
 import type { Action, Ending, History, Operation, Result } from "../../history.js";
 import type { Facts } from "./facts.js";
 import type { Scheduler } from "./scheduler.js";
-import type { Attempt, Question, SimListener } from "./sim-listener.js";
+import type { Attempt, SimListener, SimRequest } from "./sim-listener.js";
 
 /** A client's next operation, as its workload decides. */
 export type Intent = {
@@ -41,7 +41,7 @@ export type SimClientOptions = {
   readonly id: number;
   readonly scheduler: Scheduler;
   readonly random: Random;
-  readonly door: SimListener;
+  readonly listener: SimListener;
   readonly nodes: readonly NodeId[];
   readonly history: History;
   readonly workload: Workload;
@@ -152,7 +152,7 @@ export class SimClient {
   }
 
   #attempt(run: Run): void {
-    const { scheduler, random, door, nodes, routes } = this.#options;
+    const { scheduler, random, listener, nodes, routes } = this.#options;
     const { operation } = run;
     operation.attempts++;
     if (random.chance(0.3)) this.#favourite = random.between(0, nodes.length - 1);
@@ -163,7 +163,7 @@ export class SimClient {
     const hasShortTimeout = run.intent.hasty === true && operation.attempts <= hastyAttempts;
     const timeout = hasShortTimeout ? random.float() * hastyMsMax : 200 + random.float() * 1500;
     const timeoutMs = Math.min(left, timeout);
-    door.ask(node, queryOf(run, owner?.epoch ?? 0), timeoutMs, (attempt) => {
+    listener.ask(node, queryOf(run, owner?.epoch ?? 0), timeoutMs, (attempt) => {
       this.#ended(run, attempt);
     });
   }
@@ -179,8 +179,8 @@ export class SimClient {
 
   /** Asks some node for its map; ignores one that is older than this client's. */
   #refreshMap(done: () => void): void {
-    const { door, random, nodes } = this.#options;
-    door.ask(random.pick(nodes), { kind: "map" }, 100, (attempt) => {
+    const { listener, random, nodes } = this.#options;
+    listener.ask(random.pick(nodes), { kind: "map" }, 100, (attempt) => {
       if (attempt.kind === "map" && attempt.map.mapVersion >= (this.#map?.mapVersion ?? 0)) {
         this.#map = attempt.map;
         this.#oldestMap ??= attempt.map;
@@ -195,8 +195,8 @@ export class SimClient {
         this.#finish(run, "ok", responseOf(attempt.reply));
         return;
       case "receipt":
-        if (attempt.complete) this.#finish(run, "ok", receiptAnswer(attempt.parts));
-        else this.#again(run, true, "incomplete receipt");
+        if (attempt.complete) this.#finish(run, "ok", receiptResult(attempt.parts));
+        else this.#retry(run, true, "incomplete receipt");
         return;
       case "error":
         run.operation.error = attempt.error.code;
@@ -205,13 +205,13 @@ export class SimClient {
         this.#refused(run, attempt.error.outcome === "indeterminate", attempt.error.retryable);
         return;
       case "unreachable":
-        this.#again(run, false, "unreachable");
+        this.#retry(run, false, "unreachable");
         return;
       case "lost":
-        this.#again(run, true, "lost");
+        this.#retry(run, true, "lost");
         return;
       case "flushed":
-        this.#finish(run, "ok", nothing);
+        this.#finish(run, "ok", emptyResult);
         return;
       case "map":
       case "replied":
@@ -220,13 +220,13 @@ export class SimClient {
   }
 
   #refused(run: Run, uncertain: boolean, retryable: boolean): void {
-    if (retryable) this.#again(run, uncertain, run.operation.error);
+    if (retryable) this.#retry(run, uncertain, run.operation.error);
     else this.#finish(run, uncertain || run.uncertain ? "info" : "fail", undefined);
   }
 
-  #again(run: Run, uncertain: boolean, why: string): void {
+  #retry(run: Run, uncertain: boolean, reason: string): void {
     const { scheduler, random, nodes } = this.#options;
-    run.operation.error = why;
+    run.operation.error = reason;
     run.uncertain ||= uncertain;
     this.#favourite = (this.#favourite + 1) % nodes.length;
     const pause = random.float() * retryPauseMs;
@@ -271,7 +271,7 @@ function hasIdentity(f: Action["f"]): boolean {
   return f === "set" || f === "add" || f === "cas" || f === "increment";
 }
 
-function queryOf({ intent, identity }: Run, epoch: number): Question {
+function queryOf({ intent, identity }: Run, epoch: number): SimRequest {
   const { action, namespace, tags } = intent;
   if (action.f === "flush") return { kind: "flush", namespace };
   if (action.f === "invalidate") {
@@ -360,11 +360,11 @@ function responseOf(reply: DataReply): Result {
   }
 }
 
-const nothing: Result = { version: 0, sequence: 0, shard: -1, epoch: 0 };
+const emptyResult: Result = { version: 0, sequence: 0, shard: -1, epoch: 0 };
 
-function receiptAnswer(parts: readonly ReceiptPart[]): Result {
+function receiptResult(parts: readonly ReceiptPart[]): Result {
   return {
-    ...nothing,
+    ...emptyResult,
     parts: parts.map(({ shard, sequence, slots }) => ({ shard, sequence, slots })),
   };
 }

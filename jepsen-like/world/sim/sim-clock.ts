@@ -52,8 +52,8 @@ export class SimClock implements Clock {
   /** The value of `now`, without the side effects of a reading by the process. */
   peek(): Instant {
     const { now } = this.#scheduler;
-    const standing = this.#suspendedSince === undefined ? 0 : now - this.#suspendedSince;
-    return instant(this.#offset + (now - this.#suspendedMs - standing) * this.#rate);
+    const suspended = this.#suspendedSince === undefined ? 0 : now - this.#suspendedSince;
+    return instant(this.#offset + (now - this.#suspendedMs - suspended) * this.#rate);
   }
 
   /** The true duration of `duration` by this clock. */

@@ -19,19 +19,19 @@ import { slotOf } from "../../../src/model/slot.js";
 import type { PeerFacts } from "../../../src/ports/peer-transport.js";
 import type { RaftConfig } from "../../../src/raft/config.js";
 import type { GroupMember } from "../../../src/raft/membership.js";
-import { AdminHistory, operatorNamespaces, type SeenNamespace } from "../../admin-history.js";
+import { AdminHistory, type ObservedNamespace, operatorNamespaces } from "../../admin-history.js";
 import { History } from "../../history.js";
 import type { Loss } from "../../invariants/async-writes.js";
-import { ColdStartWatch } from "../../invariants/cold-starts.js";
-import { ConfigWatch } from "../../invariants/config-watch.js";
-import { ControlWatch } from "../../invariants/control-watch.js";
+import { ColdStartChecker } from "../../invariants/cold-starts.js";
+import { ConfigChecker } from "../../invariants/config-checker.js";
+import { ControlChecker } from "../../invariants/control-checker.js";
 import { MapStreams } from "../../invariants/map-streams.js";
-import { checkNearAnswers, type NearAnswer } from "../../invariants/near-reads.js";
-import { RaftWatch } from "../../invariants/raft-watch.js";
+import { checkNearHits, type NearHit } from "../../invariants/near-reads.js";
+import { RaftChecker } from "../../invariants/raft-checker.js";
 import { RecordLedger } from "../../invariants/record-ledger.js";
-import { checkReplicasEqual } from "../../invariants/replica-watch.js";
-import { ReplyWatch } from "../../invariants/reply-watch.js";
-import { ServingWatch } from "../../invariants/serving.js";
+import { checkReplicasEqual } from "../../invariants/replica-checker.js";
+import { ReplyChecker } from "../../invariants/reply-checker.js";
+import { ServingChecker } from "../../invariants/serving.js";
 import { demand, Violation } from "../../invariants/violation.js";
 import { LoadHistory } from "../../load-history.js";
 import { noFacts } from "./facts.js";
@@ -107,7 +107,7 @@ const wakeNumbers: Record<WakeReason, number> = {
 };
 
 /** How often the checks of the whole cluster run, in virtual milliseconds. */
-const wholeCheckMs = 2000;
+const clusterCheckMs = 2000;
 
 /** Kinds of work that may change a node's Raft core or control state. */
 const mayMoveRaft = new Set<WakeReason>(["raft", "timer", "disk", "signal"]);
@@ -118,7 +118,7 @@ export class SimCluster {
   readonly facts = noFacts();
   readonly history = new History();
   readonly adminHistory = new AdminHistory();
-  readonly nearAnswers: NearAnswer[] = [];
+  readonly nearHits: NearHit[] = [];
   readonly loadHistory = new LoadHistory();
   /** The origin of the namespace whose loads are checked. */
   readonly origin: LimitedOrigin;
@@ -127,15 +127,15 @@ export class SimCluster {
   readonly random: Random;
   readonly network: SimNetwork;
   readonly nodes = new Map<NodeId, SimNode>();
-  readonly door: SimListener;
-  readonly control: ControlWatch;
+  readonly listener: SimListener;
+  readonly control: ControlChecker;
   readonly ledger = new RecordLedger();
-  readonly serving: ServingWatch;
-  readonly configs: ConfigWatch;
+  readonly serving: ServingChecker;
+  readonly configs: ConfigChecker;
   readonly knobs: ClusterKnobs;
-  readonly #coldStartWatch = new ColdStartWatch(this);
-  readonly #raft = new RaftWatch();
-  readonly #replies: ReplyWatch;
+  readonly #coldStartChecker = new ColdStartChecker(this);
+  readonly #raft = new RaftChecker();
+  readonly #replies: ReplyChecker;
   /** True times at which shards started empty, their slots, and the namespaces that did not. */
   readonly #coldStarts: {
     readonly at: number;
@@ -158,8 +158,8 @@ export class SimCluster {
   /** The voters in the nodes' configuration. Defaults to the first `knobs.voters` nodes. */
   #voters: readonly GroupMember[] | undefined;
   #replicasCompared = 0;
-  #wholeCheckAt = wholeCheckMs;
-  #wholeChecks = 0;
+  #clusterCheckAt = clusterCheckMs;
+  #clusterChecks = 0;
   readonly #recording: Recording | undefined;
   #sampleAt = Number.POSITIVE_INFINITY;
 
@@ -186,23 +186,23 @@ export class SimCluster {
     });
     for (let i = 1; i <= knobs.nodes; i++) this.#addNode(i);
     this.origin = new LimitedOrigin(scheduler, this.nodes.values());
-    this.control = new ControlWatch((state, before) => this.#stateMoved(state, before));
-    this.serving = new ServingWatch(this.nodes);
+    this.control = new ControlChecker((state, before) => this.#stateChanged(state, before));
+    this.serving = new ServingChecker(this.nodes);
     this.serving.onBegin = (shard, epoch) => this.#beginsToServe(shard, epoch);
-    this.configs = new ConfigWatch(this.control);
-    this.#replies = new ReplyWatch({
+    this.configs = new ConfigChecker(this.control);
+    this.#replies = new ReplyChecker({
       ledger: this.ledger,
       control: this.control,
       nodes: this.nodes,
       isInsync: options.isInsync,
     });
-    this.door = new SimListener({
+    this.listener = new SimListener({
       scheduler,
       random: this.random.fork(),
       nodes: this.nodes,
       observer: (node, request, attempt) => {
-        this.#replies.answered(node, request, attempt);
-        this.configs.answered(node, request, attempt);
+        this.#replies.checkResponse(node, request, attempt);
+        this.configs.checkResponse(node, request, attempt);
       },
     });
   }
@@ -247,7 +247,7 @@ export class SimCluster {
    * Creates machines with empty disks that bootstrap another cluster with this cluster's node
    * names. The last one uses the address of this cluster's node. No checker observes them.
    */
-  foundAnother(ids: readonly NodeId[], { byName = true } = {}): readonly SimNode[] {
+  bootstrapOther(ids: readonly NodeId[], { byName = true } = {}): readonly SimNode[] {
     const last = ids.at(-1);
     const addressOf = (id: NodeId) => (id === last ? firstAddressOf(id) : `${id}-other:7401`);
     const setting = (): NodeSetting => ({
@@ -282,46 +282,46 @@ export class SimCluster {
   runFor(milliseconds: number): void {
     const end = this.now + milliseconds;
     while (this.now < end) {
-      this.scheduler.runUntil(Math.min(end, this.#wholeCheckAt, this.#sampleAt));
+      this.scheduler.runUntil(Math.min(end, this.#clusterCheckAt, this.#sampleAt));
       if (this.now >= this.#sampleAt) {
         this.#recording?.sample(this);
         this.#sampleAt = this.now + sampleMs;
       }
-      if (this.now < this.#wholeCheckAt) continue;
-      this.#wholeCheckAt = this.now + wholeCheckMs;
-      this.checkWhole();
+      if (this.now < this.#clusterCheckAt) continue;
+      this.#clusterCheckAt = this.now + clusterCheckMs;
+      this.checkCluster();
     }
   }
 
-  checkWhole(): void {
+  checkCluster(): void {
     this.#replicasCompared += checkReplicasEqual(this.nodes.values(), this.shardCount);
     const processes = [...this.nodes.values()].flatMap((node) => node.processes());
     for (const running of processes) this.serving.check(running, true);
     // Checking one per round is enough, because engine corruption persists.
-    const inTurn = processes[this.#wholeChecks++ % processes.length];
+    const inTurn = processes[this.#clusterChecks++ % processes.length];
     if (inTurn !== undefined) checkEngine(inTurn);
   }
 
   /** I20, and other checks that need the finished run. */
   checkAtEnd(): void {
-    this.checkWhole();
+    this.checkCluster();
     for (const { running } of this.nodes.values()) if (running !== undefined) checkEngine(running);
     this.ledger.checkLosses(this.control.newest.losses);
   }
 
   /** Checks near cache hits against the whole history. */
-  checkNearAnswers(): void {
+  checkNearHits(): void {
     const { shards } = this.control.newest;
     const shardOf = (key: string): number => {
       const slot = slotOf(utf8(key));
       return shards.find(({ slots }) => slots.lo <= slot && slot <= slots.hi)?.id ?? -1;
     };
     const facts = { stalenessMs: limits.nearStalenessMs, shardOf };
-    checkNearAnswers(this.nearAnswers, this.history, facts);
+    checkNearHits(this.nearHits, this.history, facts);
   }
 
   /** An operators' namespace in the newest control state. */
-  namespaceSeen(name: string): SeenNamespace | undefined {
+  namespaceSeen(name: string): ObservedNamespace | undefined {
     const record = this.control.newest.namespaces.get(name);
     if (record === undefined) return undefined;
     const { version, generation, config } = record;
@@ -330,11 +330,11 @@ export class SimCluster {
 
   /** When the shard of a slot started empty. */
   coldStartsOf(slot: number, namespace = ""): readonly number[] {
-    const ours = this.#coldStarts.filter(({ slots, kept }) => {
+    const matching = this.#coldStarts.filter(({ slots, kept }) => {
       if (kept.includes(namespace)) return false;
       return slots !== undefined && slots.lo <= slot && slot <= slots.hi;
     });
-    return ours.map(({ at }) => at);
+    return matching.map(({ at }) => at);
   }
 
   /** The losses as clients see them: by slots, since shards are split and merged. */
@@ -350,8 +350,8 @@ export class SimCluster {
 
   /** The slots that an id stood for at an index of the log. */
   #slotsAt(shard: number, index: number): SlotRange | undefined {
-    const ours = this.#extents.filter(({ id }) => id === shard);
-    return (ours.findLast(({ epoch }) => epoch <= index) ?? ours[0])?.slots;
+    const matching = this.#extents.filter(({ id }) => id === shard);
+    return (matching.findLast(({ epoch }) => epoch <= index) ?? matching[0])?.slots;
   }
 
   /** The node that claims to lead in the highest term. */
@@ -445,17 +445,17 @@ export class SimCluster {
         this.trace.mix(number * 16 + wakeNumbers[reason]);
       },
       ended: (reason) => {
-        const present = running();
-        if (present === undefined) return;
-        const node = this.nodes.get(present.driver.self);
+        const current = running();
+        if (current === undefined) return;
+        const node = this.nodes.get(current.driver.self);
         // The cluster no longer knows a replaced process, but it may still serve.
-        if (node?.running === present) {
+        if (node?.running === current) {
           if (mayMoveRaft.has(reason)) this.#raft.check(node);
           this.control.check(node);
-        } else this.control.checkReplaced(present);
-        this.serving.check(present, reason === "timer");
-        this.#replies.stepEnded(present);
-        this.#appliedBefore.set(present.driver, present.driver.state.appliedIndex);
+        } else this.control.checkReplaced(current);
+        this.serving.check(current, reason === "timer");
+        this.#replies.stepEnded(current);
+        this.#appliedBefore.set(current.driver, current.driver.state.appliedIndex);
       },
     };
   }
@@ -485,11 +485,11 @@ export class SimCluster {
   }
 
   #epochBegins(driver: NodeDriver | undefined, shard: ShardId): void {
-    const copy = driver?.shard(shard);
-    const record = copy?.record;
-    if (driver === undefined || copy === undefined || record === undefined) return;
+    const hosted = driver?.shard(shard);
+    const record = hosted?.record;
+    if (driver === undefined || hosted === undefined || record === undefined) return;
     const { epoch, ordinal, beginning, idSince, merge } = record;
-    const { last: inherited, epoch: parent } = copy.replica.position();
+    const { last: inherited, epoch: parent } = hosted.replica.position();
     const cold = driver.state.history.findLast(
       ({ kind, shards, index }) =>
         (kind === "cold-start" || kind === "restore") && index <= epoch && shards.includes(shard),
@@ -501,9 +501,9 @@ export class SimCluster {
     const staleAt = stale?.index ?? 0;
     const began = { coldAt, staleAt, inherited, parent, idSince, mergedThrough: merge?.last };
     this.ledger.epochBegan({ shard, epoch, ordinal, beginning, ...began });
-    if (!copy.replica.isPartial) return;
+    if (!hosted.replica.isPartial) return;
     // What an incomplete checkpoint lacks counts as evicted (§12).
-    const kept = [...copy.store.namespaces()].filter(({ config }) => config.eviction === "none");
+    const kept = [...hosted.store.namespaces()].filter(({ config }) => config.eviction === "none");
     const names = kept.map(({ name }) => name);
     this.#startedEmpty(shard, epoch, names);
     this.#distrusted.push({ shard, toEpoch: epoch, keptThrough: 0, kept: names });
@@ -513,7 +513,7 @@ export class SimCluster {
   #distrusts(driver: NodeDriver | undefined, shard: ShardId): void {
     const toEpoch = driver?.shard(shard)?.record?.epoch;
     if (driver === undefined || toEpoch === undefined) return;
-    if (this.nodes.get(driver.self)?.keptTime.isUnknown !== true) return;
+    if (this.nodes.get(driver.self)?.checkpointAge.isUnknown !== true) return;
     // A handover from a live primary does not follow an outage.
     const { history } = driver.state;
     if (history.some(({ kind, index }) => kind === "hand-over" && index === toEpoch)) return;
@@ -543,14 +543,14 @@ export class SimCluster {
     for (const { name, version, generation, config } of state.namespaces.values()) {
       if (!operatorNamespaces.includes(name)) continue;
       if (before.namespaces.get(name)?.version === version) continue;
-      this.adminHistory.saw({ name, version, generation, mark: config.maxStalenessMs });
+      this.adminHistory.recordVersion({ name, version, generation, mark: config.maxStalenessMs });
     }
   }
 
-  #stateMoved(state: ControlState, before: ControlState): void {
+  #stateChanged(state: ControlState, before: ControlState): void {
     this.#recording?.moved(this.now, state, before);
     if (state.namespaces !== before.namespaces) this.#recordNamespaces(state, before);
-    this.#coldStartWatch.moved(state, before);
+    this.#coldStartChecker.moved(state, before);
     for (const shard of state.shards === before.shards ? [] : state.shards) {
       const { lo, hi } = before.shards[shard.id]?.slots ?? {};
       if (shard.slots.lo !== lo || shard.slots.hi !== hi) this.#extents.push(shard);

@@ -31,7 +31,7 @@ export class SimDatabase {
   readonly system = "7000000000000000001";
   timeline = 1;
   /** Whether the table is temporarily renamed, and therefore unreadable. */
-  isAway = false;
+  isRenamed = false;
   /** How long the replica takes to replay a change, in milliseconds. */
   replicaLagMs = 0;
   /** Persistent slots and their confirmed positions. */
@@ -58,7 +58,7 @@ export class SimDatabase {
 
   /** The table's catalog entry. */
   get catalogue(): string {
-    return `${this.#tables}${this.isAway ? " is away" : ""}`;
+    return `${this.#tables}${this.isRenamed ? " is away" : ""}`;
   }
 
   /** The replica's replay position. */
@@ -98,13 +98,13 @@ export class SimDatabase {
     const put = (into: Map<string, string>): void => {
       for (const [name, value] of rows) into.set(name, value);
     };
-    const show = (): void => {
+    const makeVisible = (): void => {
       // The server was restored meanwhile.
       if (this.timeline !== timeline || !this.#running.delete(id)) return;
       put(this.#rows);
     };
-    if (lateMs === 0) show();
-    else this.#scheduler.after(lateMs, show);
+    if (lateMs === 0) makeVisible();
+    else this.#scheduler.after(lateMs, makeVisible);
     this.#scheduler.after(this.replicaLagMs, () => {
       if (this.timeline !== timeline) return;
       put(this.#replica);
@@ -114,7 +114,7 @@ export class SimDatabase {
 
   /** The row as a reader sees it now. */
   read(key: string, from: "primary" | "replica" = "primary"): string | undefined {
-    if (this.isAway) return undefined;
+    if (this.isRenamed) return undefined;
     return (from === "primary" ? this.#rows : this.#replica).get(key);
   }
 
@@ -153,13 +153,13 @@ export class SimDatabase {
     if (asNew) this.timeline++;
     this.#tables = tables;
     this.#running.clear();
-    for (const [present, old] of [
+    for (const [current, old] of [
       [this.#rows, rows],
       [this.#replica, rows],
       [this.slots, slots],
     ] as const) {
-      present.clear();
-      for (const [name, value] of old) (present as Map<string, unknown>).set(name, value);
+      current.clear();
+      for (const [name, value] of old) (current as Map<string, unknown>).set(name, value);
     }
     this.#log.splice(0, this.#log.length, ...log);
     this.#replayed = this.end;

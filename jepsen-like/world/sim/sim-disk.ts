@@ -25,7 +25,7 @@ export type DiskConfig = {
 };
 
 /** What happens to the writes in flight when a process dies. */
-export type CrashFate =
+export type CrashMode =
   /** The first few survive, or none. */
   | "usual"
   /** None survives. */
@@ -42,7 +42,7 @@ type PendingWrite = {
 };
 
 /** The original contents of a corrupted record. */
-type Rot = {
+type Corruption = {
   readonly record: "hard state" | "snapshot" | number;
   readonly bytes: Uint8Array;
 };
@@ -67,7 +67,7 @@ export class SimDisk {
   #hangsUntil = 0;
   #slowMs = 0;
   #full = false;
-  #rot: Rot | undefined;
+  #corruption: Corruption | undefined;
   /** The index of a partially written record. */
   #tornAt = 0;
   #syncs = 0;
@@ -165,27 +165,27 @@ export class SimDisk {
    * start on it. Returns undefined if there is no record to damage, or one is damaged already.
    */
   flipBit(): string | undefined {
-    if (this.#rot !== undefined) return undefined;
+    if (this.#corruption !== undefined) return undefined;
     const records = this.#neededRecords();
     if (records.length === 0) return undefined;
     const { record, bytes } = this.#random.pick(records);
-    const rotten = bytes.slice();
-    const bit = this.#random.between(0, rotten.length * 8 - 1);
-    rotten[bit >>> 3] = (rotten[bit >>> 3] ?? 0) ^ (1 << (bit & 7));
-    this.#rot = { record, bytes };
-    this.#put(record, rotten);
+    const corrupted = bytes.slice();
+    const bit = this.#random.between(0, corrupted.length * 8 - 1);
+    corrupted[bit >>> 3] = (corrupted[bit >>> 3] ?? 0) ^ (1 << (bit & 7));
+    this.#corruption = { record, bytes };
+    this.#put(record, corrupted);
     return `bit ${bit} of ${typeof record === "number" ? `entry ${record}` : `the ${record}`}`;
   }
 
   /** Whether a record that startup needs is corrupt. */
-  get rotten(): boolean {
-    return this.#rot !== undefined;
+  get isCorrupt(): boolean {
+    return this.#corruption !== undefined;
   }
 
   /** Repairs the damaged record. */
   repair(): void {
-    if (this.#rot !== undefined) this.#put(this.#rot.record, this.#rot.bytes);
-    this.#rot = undefined;
+    if (this.#corruption !== undefined) this.#put(this.#corruption.record, this.#corruption.bytes);
+    this.#corruption = undefined;
   }
 
   /** A log store for one process. */
@@ -262,7 +262,7 @@ export class SimDisk {
   }
 
   /** The process died: decides which writes in flight survive. */
-  crash(outcome: CrashFate = "usual"): void {
+  crash(outcome: CrashMode = "usual"): void {
     const pending = this.#pending;
     this.#pending = [];
     this.#busyUntil = 0;
@@ -285,8 +285,8 @@ export class SimDisk {
   }
 
   /** The records that every start needs: without entries that the snapshot covers. */
-  #neededRecords(): Rot[] {
-    const records: Rot[] = [];
+  #neededRecords(): Corruption[] {
+    const records: Corruption[] = [];
     if (this.#hardState !== undefined) {
       records.push({ record: "hard state", bytes: this.#hardState });
     }
@@ -302,7 +302,7 @@ export class SimDisk {
     return records;
   }
 
-  #put(record: Rot["record"], bytes: Uint8Array): void {
+  #put(record: Corruption["record"], bytes: Uint8Array): void {
     if (record === "hard state") this.#hardState = bytes;
     else if (record === "snapshot") this.#snapshot = bytes;
     else this.#entries.set(record, bytes);

@@ -12,15 +12,15 @@ import { Router } from "../../../src/sdk/map/router.js";
 import { HotKeys, type HotNamespace, hotTickMs } from "../../../src/sdk/near/hot-keys.js";
 import { NearCache } from "../../../src/sdk/near/near-cache.js";
 import { NearReader, nearReplyOf } from "../../../src/sdk/near/near-reader.js";
-import type { NearAnswer } from "../../invariants/near-reads.js";
+import type { NearHit } from "../../invariants/near-reads.js";
 import { type NearLinkOptions, nearLink } from "./near-link.js";
-import type { Question } from "./sim-listener.js";
+import type { SimRequest } from "./sim-listener.js";
 import { learnMap } from "./sim-near.js";
 
-export type SimHotOptions = Omit<NearLinkOptions, "isDeafTo"> & {
+export type SimHotOptions = Omit<NearLinkOptions, "isBlocked"> & {
   readonly id: number;
   /** All of its reads, near-cached or not. None may be more than a second stale. */
-  readonly answers: NearAnswer[];
+  readonly answers: NearHit[];
   readonly namespace: string;
   /** The key that it reads now. */
   readonly key: () => string;
@@ -35,7 +35,7 @@ const { GetResponse, NearReads } = cache.v1;
 
 export class SimHot {
   /** Whether its process is paused: it receives nothing. */
-  isStill = false;
+  isPaused = false;
   /** Reads served by the near cache, and by a node. */
   nearReads = 0;
   nodeReads = 0;
@@ -48,9 +48,9 @@ export class SimHot {
 
   constructor(options: SimHotOptions) {
     this.#options = options;
-    const { scheduler, random, id, door, namespace: home } = options;
+    const { scheduler, random, id, listener, namespace: home } = options;
     const now = (): number => scheduler.now;
-    const connect = nearLink({ ...options, isDeafTo: () => this.isStill });
+    const connect = nearLink({ ...options, isBlocked: () => this.isPaused });
     const settings = { maxBytes: 1024 ** 2, maxStalenessMs, namespaces: [home] };
     const near = { settings, clientId: `hot-${id}`, router: this.#router, connect, now };
     this.#hot = new HotKeys({
@@ -59,14 +59,14 @@ export class SimHot {
       report: (slot, reads) => {
         const to = this.#nodeAt(this.#router.primaryAddress(this.#router.shardOf(slot)));
         const { namespace, key, reads: count } = NearReads.decode(NearReads.encode(reads).finish());
-        const request: Question = {
+        const request: SimRequest = {
           kind: "admin",
           ask: ({ services }, _deadline, respond) => {
             services.shards.recordNearReads(namespace, key, count);
             respond({ kind: "flushed" });
           },
         };
-        if (to !== undefined) door.ask(to, request, timeoutMs, () => undefined);
+        if (to !== undefined) listener.ask(to, request, timeoutMs, () => undefined);
       },
       onHot: () => undefined,
       now,
@@ -78,7 +78,7 @@ export class SimHot {
   start(): void {
     this.#requestMap();
     this.#tick();
-    this.#readOn();
+    this.#readLoop();
   }
 
   stop(): void {
@@ -91,7 +91,7 @@ export class SimHot {
    * @param age how old the response may be; undefined requires the latest value
    */
   read(age: number | undefined, done: (value: string) => void = () => undefined): void {
-    const { scheduler, random, door, answers, namespace, id } = this.#options;
+    const { scheduler, random, listener, answers, namespace, id } = this.#options;
     const name = this.#options.key();
     const at = scheduler.now;
     const fresh = { maxStalenessMs: age };
@@ -121,7 +121,7 @@ export class SimHot {
     const readMode = age === undefined ? undefined : "bounded";
     const near = keep !== undefined;
     const request = { kind: "get", namespace, key, readMode, maxStalenessMs: age, near } as const;
-    door.ask(to, { kind: "data", request, epoch }, timeoutMs, (attempt) => {
+    listener.ask(to, { kind: "data", request, epoch }, timeoutMs, (attempt) => {
       const reply = attempt.kind === "reply" ? attempt.reply : undefined;
       if (reply?.kind !== "get" || reply.status !== "HIT") return;
       this.nodeReads++;
@@ -152,27 +152,27 @@ export class SimHot {
       : nodeId(address.split(":")[0] ?? "");
   }
 
-  #readOn(): void {
+  #readLoop(): void {
     this.#options.scheduler.after(this.#options.everyMs, () => {
       if (this.#stopped) return;
-      if (!this.isStill) this.read(maxStalenessMs);
-      this.#readOn();
+      if (!this.isPaused) this.read(maxStalenessMs);
+      this.#readLoop();
     });
   }
 
   #tick(): void {
     this.#options.scheduler.after(hotTickMs, () => {
       if (this.#stopped) return;
-      if (!this.isStill) this.#hot.tick();
+      if (!this.isPaused) this.#hot.tick();
       this.#tick();
     });
   }
 
   #requestMap(): void {
-    const { door, random, scheduler, nodes } = this.#options;
+    const { listener, random, scheduler, nodes } = this.#options;
     if (this.#stopped) return;
-    door.ask(random.pick([...nodes.keys()]), { kind: "map" }, timeoutMs, (attempt) => {
-      if (attempt.kind === "map" && !this.isStill) {
+    listener.ask(random.pick([...nodes.keys()]), { kind: "map" }, timeoutMs, (attempt) => {
+      if (attempt.kind === "map" && !this.isPaused) {
         learnMap(this.#router, attempt.map, scheduler.now);
         this.#hot.reconcile();
       }

@@ -9,7 +9,7 @@ import type { DataReply, DataRequest } from "../../../src/model/data-request.js"
 import type { NodeId } from "../../../src/model/ids.js";
 import type { ShardMap } from "../../../src/model/shard-map.js";
 import type { ReceiptPart } from "../../../src/service/invalidation/receipt-part.js";
-import type { SeenNamespace } from "../../admin-history.js";
+import type { ObservedNamespace } from "../../admin-history.js";
 import type { Scheduler } from "./scheduler.js";
 import type { RunningNode, SimNode } from "./sim-node.js";
 import { SessionRequests } from "./sim-session.js";
@@ -31,10 +31,10 @@ export type Attempt =
 /** The response to an admin change or read. */
 export type OperatorReply =
   | { readonly kind: "changed"; readonly index: number; readonly value: number }
-  | { readonly kind: "seen"; readonly namespace: SeenNamespace | undefined };
+  | { readonly kind: "seen"; readonly namespace: ObservedNamespace | undefined };
 
 /** A client's request: for one shard, for many, or for the shard map. */
-export type Question =
+export type SimRequest =
   /** `epoch` is the one by which the client routed, or 0. */
   | { readonly kind: "data"; readonly request: DataRequest; readonly epoch: number }
   | { readonly kind: "map" }
@@ -62,14 +62,14 @@ export type Question =
     };
 
 /** Gets every response at the moment it leaves a node, before the client does. */
-export type AnswerObserver = (node: RunningNode, request: Question, attempt: Attempt) => void;
+export type ResponseObserver = (node: RunningNode, request: SimRequest, attempt: Attempt) => void;
 
 /** The links between clients and nodes. */
 export class SimListener {
   readonly #scheduler: Scheduler;
   readonly #random: Random;
   readonly #nodes: ReadonlyMap<NodeId, SimNode>;
-  readonly #observer: AnswerObserver;
+  readonly #observer: ResponseObserver;
   readonly #cut = new Set<NodeId>();
   readonly #open = new Map<NodeId, Set<() => void>>();
   readonly #requests = new WeakMap<RunningNode, SessionRequests>();
@@ -79,7 +79,7 @@ export class SimListener {
     readonly scheduler: Scheduler;
     readonly random: Random;
     readonly nodes: ReadonlyMap<NodeId, SimNode>;
-    readonly observer: AnswerObserver;
+    readonly observer: ResponseObserver;
   }) {
     this.#scheduler = options.scheduler;
     this.#random = options.random;
@@ -103,23 +103,23 @@ export class SimListener {
   }
 
   /** Sends a request; calls `done` once, at the latest after `timeoutMs` of true time. */
-  ask(to: NodeId, question: Question, timeoutMs: number, done: (attempt: Attempt) => void): void {
-    let over = false;
+  ask(to: NodeId, request: SimRequest, timeoutMs: number, done: (attempt: Attempt) => void): void {
+    let isDone = false;
     const finish = (attempt: Attempt): void => {
-      if (over) return;
-      over = true;
+      if (isDone) return;
+      isDone = true;
       this.#scheduler.cancel(timeout);
       done(attempt);
     };
     const timeout = this.#scheduler.after(timeoutMs, () => finish({ kind: "lost" }));
     this.#scheduler.after(this.#delay(), () => {
-      if (over || this.#cut.has(to)) return;
+      if (isDone || this.#cut.has(to)) return;
       const running = this.#nodes.get(to)?.running;
       if (running === undefined) {
         finish({ kind: "unreachable" });
         return;
       }
-      this.#enter(to, running, { question, timeoutMs, finish });
+      this.#enter(to, running, { request, timeoutMs, finish });
     });
   }
 
@@ -127,7 +127,7 @@ export class SimListener {
     to: NodeId,
     running: RunningNode,
     call: {
-      readonly question: Question;
+      readonly request: SimRequest;
       readonly timeoutMs: number;
       readonly finish: (attempt: Attempt) => void;
     },
@@ -138,8 +138,8 @@ export class SimListener {
     };
     open?.add(broken);
     running.process.run("client", () => {
-      this.#execute(running, call.question, call.timeoutMs, (attempt) => {
-        this.#observer(running, call.question, attempt);
+      this.#execute(running, call.request, call.timeoutMs, (attempt) => {
+        this.#observer(running, call.request, attempt);
         open?.delete(broken);
         if (this.#cut.has(to)) return;
         this.#scheduler.after(this.#delay(), () => call.finish(attempt));
@@ -149,7 +149,7 @@ export class SimListener {
 
   #execute(
     running: RunningNode,
-    query: Question,
+    query: SimRequest,
     timeoutMs: number,
     respond: (attempt: Attempt) => void,
   ): void {
@@ -158,7 +158,7 @@ export class SimListener {
       case "data": {
         running.served.requests++;
         const { request, epoch } = query;
-        const answer: Respond = (executed) => {
+        const onExecuted: Respond = (executed) => {
           if (executed.ok) respond({ kind: "reply", reply: executed.reply });
           else respond({ kind: "error", error: executed.error });
         };
@@ -167,7 +167,7 @@ export class SimListener {
         requests.execute(
           request,
           { deadline, mayForward: true, epoch, mayTakeLong: request.kind === "step" },
-          answer,
+          onExecuted,
         );
         return;
       }
@@ -187,7 +187,7 @@ export class SimListener {
   }
 
   /** Makes every third tag or namespace invalidation soft, where no reader accepts stale values. */
-  #isSoft({ namespace, keys }: Extract<Question, { kind: "invalidate" }>): boolean {
+  #isSoft({ namespace, keys }: Extract<SimRequest, { kind: "invalidate" }>): boolean {
     return namespace !== "loaded" && keys === undefined && this.#invalidations++ % 3 === 2;
   }
 
@@ -205,7 +205,7 @@ export class SimListener {
 
 function invalidate(
   { invalidation }: RunningNode,
-  query: Extract<Question, { kind: "invalidate" }>,
+  query: Extract<SimRequest, { kind: "invalidate" }>,
   soft: boolean,
   { deadline, respond }: { deadline: Instant; respond: (attempt: Attempt) => void },
 ): void {

@@ -9,13 +9,13 @@ import { isEmpty, type LoadHistory, loadedNamespace, type RowChange } from "../.
 import type { Facts } from "./facts.js";
 import type { LimitedOrigin } from "./limited-origin.js";
 import type { Scheduler } from "./scheduler.js";
-import type { Attempt, Question, SimListener } from "./sim-listener.js";
+import type { Attempt, SimListener, SimRequest } from "./sim-listener.js";
 
 export type SimLoaderOptions = {
   readonly id: number;
   readonly scheduler: Scheduler;
   readonly random: Random;
-  readonly door: SimListener;
+  readonly listener: SimListener;
   readonly nodes: readonly NodeId[];
   readonly history: LoadHistory;
   readonly facts: Facts;
@@ -79,7 +79,7 @@ export class SimLoader {
       acceptStale: random.chance(0.5),
       near: false,
     };
-    this.#ask({ kind: "data", request, epoch: 0 }, (attempt) => {
+    this.#send({ kind: "data", request, epoch: 0 }, (attempt) => {
       const reply = attempt?.kind === "reply" ? attempt.reply : undefined;
       if (reply?.kind !== "get") return this.#think();
       const endedAt = scheduler.now;
@@ -129,7 +129,7 @@ export class SimLoader {
       writeConcern: random.pick(["async", "insync"]),
       identity: { clientId: clientId(`loader-${id}`), requestSeq, ackedUpTo: requestSeq - 1 },
     };
-    this.#ask({ kind: "data", request, epoch: 0 }, (attempt) => {
+    this.#send({ kind: "data", request, epoch: 0 }, (attempt) => {
       const reply = attempt?.kind === "reply" ? attempt.reply : undefined;
       const status = reply?.kind === "fill" ? reply.status : "unknown";
       history.fills.push({ client: id, key, lease, row, invokedAt, status });
@@ -141,15 +141,15 @@ export class SimLoader {
   #change(): void {
     const { scheduler, random, history } = this.#options;
     const key = random.pick(keys);
-    const whole = random.chance(0.2);
-    const change = history.change(whole ? keys : [key], whole, scheduler.now);
-    this.#ask(this.#invalidation(change), (attempt) => {
+    const allKeys = random.chance(0.2);
+    const change = history.change(allKeys ? keys : [key], allKeys, scheduler.now);
+    this.#send(this.#invalidation(change), (attempt) => {
       if (attempt !== undefined) change.invalidatedAt = scheduler.now;
       this.#think();
     });
   }
 
-  #invalidation({ key }: RowChange): Question {
+  #invalidation({ key }: RowChange): SimRequest {
     if (key === undefined) {
       return { kind: "invalidate", namespace, tags: [], wholeNamespace: true };
     }
@@ -160,20 +160,20 @@ export class SimLoader {
   }
 
   /** Retries at random nodes until one succeeds. Passes undefined on a timeout or final error. */
-  #ask(
-    request: Question,
+  #send(
+    request: SimRequest,
     done: (attempt: Attempt | undefined) => void,
     until = this.#options.scheduler.now + timeoutMs,
   ): void {
-    const { door, random, nodes, scheduler } = this.#options;
-    door.ask(random.pick(nodes), request, attemptMs, (attempt) => {
+    const { listener, random, nodes, scheduler } = this.#options;
+    listener.ask(random.pick(nodes), request, attemptMs, (attempt) => {
       const isDone = attempt.kind === "reply" || (attempt.kind === "receipt" && attempt.complete);
       const isFinal = attempt.kind === "error" && !attempt.error.retryable;
       if (isDone) done(attempt);
       else if (isFinal || scheduler.now >= until) done(undefined);
       else {
         const pauseMs = random.float() * retryPauseMs;
-        scheduler.after(pauseMs, () => this.#ask(request, done, until));
+        scheduler.after(pauseMs, () => this.#send(request, done, until));
       }
     });
   }

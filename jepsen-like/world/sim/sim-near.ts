@@ -15,13 +15,13 @@ import { Router } from "../../../src/sdk/map/router.js";
 import { clusterMapOf } from "../../../src/sdk/map/shard-view.js";
 import { NearCache, nearTickMs } from "../../../src/sdk/near/near-cache.js";
 import { type Freshness, NearReader, nearReplyOf } from "../../../src/sdk/near/near-reader.js";
-import type { NearAnswer } from "../../invariants/near-reads.js";
+import type { NearHit } from "../../invariants/near-reads.js";
 import { type NearLinkOptions, nearLink } from "./near-link.js";
 import type { Attempt } from "./sim-listener.js";
 
-export type SimNearOptions = Omit<NearLinkOptions, "isDeafTo"> & {
+export type SimNearOptions = Omit<NearLinkOptions, "isBlocked"> & {
   readonly id: number;
-  readonly answers: NearAnswer[];
+  readonly answers: NearHit[];
   /** The rate of its clock relative to true time. */
   readonly clockRate: number;
   /** The next key to read; for {@link SimNear.start}. */
@@ -38,8 +38,8 @@ const thinkMsMax = 60;
 /** How long it waits for the cluster. */
 const timeoutMs = 800;
 /** How often, and for how long at most, the client is paused. */
-const stillChance = 0.002;
-const stillMsMax = 3000;
+const pauseChance = 0.002;
+const pauseMsMax = 3000;
 const { GetResponse } = cache.v1;
 
 /** Gives a client's router a node's map. */
@@ -55,24 +55,24 @@ export class SimNear {
   readonly #cache: NearCache;
   readonly #router: Router;
   readonly #readers = new Map<string, NearReader<string>>();
-  readonly #asked: readonly NodeId[];
+  readonly #contacts: readonly NodeId[];
   /** Whether it gets new maps. */
-  hearsMaps = true;
+  receivesMaps = true;
   /** Nodes whose updates are held back. */
-  readonly deafTo = new Set<NodeId>();
+  readonly blocked = new Set<NodeId>();
   #isPaused = false;
   #stopped = false;
 
   constructor(options: SimNearOptions) {
     this.#options = options;
     const { scheduler, clockRate, id, nodes, asked } = options;
-    this.#asked = asked ?? [...nodes.keys()];
+    this.#contacts = asked ?? [...nodes.keys()];
     this.#router = new Router([], new NodeHealth(), { region: "local", zone: "none" });
     this.#cache = new NearCache({
       settings: { maxBytes: 1024 ** 2, maxStalenessMs: 1000, namespaces: [] },
       clientId: `near-${id}`,
       router: this.#router,
-      connect: nearLink({ ...options, isDeafTo: (id) => this.#isPaused || this.deafTo.has(id) }),
+      connect: nearLink({ ...options, isBlocked: (id) => this.#isPaused || this.blocked.has(id) }),
       now: () => scheduler.now * clockRate,
     });
   }
@@ -101,8 +101,8 @@ export class SimNear {
   }
 
   /** Pauses or resumes the process. Incoming messages queue during a pause. */
-  setStill(isStill: boolean): void {
-    this.#isPaused = isStill;
+  setPaused(isPaused: boolean): void {
+    this.#isPaused = isPaused;
   }
 
   /**
@@ -115,9 +115,9 @@ export class SimNear {
     if (item === undefined) return undefined;
     facts.nearHits++;
     const { value, version, tags } = item.fields;
-    const answer = { value: value as string, version, tags, at: scheduler.now };
-    answers.push({ client: id, namespace, key, ...answer });
-    return answer.value;
+    const hit = { value: value as string, version, tags, at: scheduler.now };
+    answers.push({ client: id, namespace, key, ...hit });
+    return hit.value;
   }
 
   /**
@@ -129,11 +129,11 @@ export class SimNear {
       done();
       return;
     }
-    const { door, random, scheduler, readMode } = this.#options;
+    const { listener, random, scheduler, readMode } = this.#options;
     const bytes = utf8(key);
     const keep = this.#reader(namespace).begin(key, slotOf(bytes));
     const request = { kind: "get", namespace, key: bytes, readMode, near: true } as const;
-    const to = random.pick(this.#asked);
+    const to = random.pick(this.#contacts);
     const onResponse = (attempt: Attempt): void => {
       const reply = attempt.kind === "reply" ? attempt.reply : undefined;
       if (reply?.kind === "get" && reply.status === "HIT") {
@@ -142,7 +142,7 @@ export class SimNear {
       }
       done();
     };
-    door.ask(to, { kind: "data", request, epoch: 0 }, timeoutMs, (attempt) => {
+    listener.ask(to, { kind: "data", request, epoch: 0 }, timeoutMs, (attempt) => {
       if (lateMs === 0) onResponse(attempt);
       else scheduler.after(lateMs, () => onResponse(attempt));
     });
@@ -152,7 +152,7 @@ export class SimNear {
     const { scheduler, random, next } = this.#options;
     scheduler.after(random.float() * thinkMsMax, () => {
       if (this.#stopped) return;
-      if (!this.#isPaused && random.chance(stillChance)) this.#standStill();
+      if (!this.#isPaused && random.chance(pauseChance)) this.#pause();
       const { namespace, key } = next(random);
       // A resumed process runs its own work before messages from the network.
       const lateMs = random.chance(0.05) ? random.float() * 50 : 0;
@@ -160,10 +160,10 @@ export class SimNear {
     });
   }
 
-  #standStill(): void {
+  #pause(): void {
     const { scheduler, random } = this.#options;
     this.#isPaused = true;
-    scheduler.after(random.float() * stillMsMax, () => {
+    scheduler.after(random.float() * pauseMsMax, () => {
       this.#isPaused = false;
     });
   }
@@ -177,10 +177,10 @@ export class SimNear {
   }
 
   #requestMap(): void {
-    const { door, random, scheduler } = this.#options;
+    const { listener, random, scheduler } = this.#options;
     if (this.#stopped) return;
-    door.ask(random.pick(this.#asked), { kind: "map" }, timeoutMs, (attempt) => {
-      if (attempt.kind === "map" && !this.#isPaused && this.hearsMaps) {
+    listener.ask(random.pick(this.#contacts), { kind: "map" }, timeoutMs, (attempt) => {
+      if (attempt.kind === "map" && !this.#isPaused && this.receivesMaps) {
         learnMap(this.#router, attempt.map, scheduler.now);
         this.#cache.reconcile();
       }

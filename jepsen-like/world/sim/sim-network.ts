@@ -5,7 +5,7 @@ import type { Random } from "../../../src/base/random.js";
 import { firstReleaseVersions } from "../../../src/compat/first-release.js";
 import {
   type ClusterVersion,
-  spokenVersions,
+  supportedVersions,
   supportsVersion,
 } from "../../../src/model/cluster-version.js";
 import { type ClusterId, isSuccessor, type NodeId } from "../../../src/model/ids.js";
@@ -22,7 +22,7 @@ import type { Scheduler } from "./scheduler.js";
 import type { SimProcess } from "./sim-process.js";
 
 /** The facts that nodes send about themselves by default. */
-export const thisRelease: PeerFacts = { versions: spokenVersions, holdsVersion: false };
+export const thisRelease: PeerFacts = { versions: supportedVersions, holdsVersion: false };
 
 /** The facts about nodes of the first release. */
 export const firstRelease: PeerFacts = { versions: firstReleaseVersions, holdsVersion: false };
@@ -45,8 +45,12 @@ export type NetworkConfig = {
  */
 export type CutMode = "drop" | "hold" | "refuse";
 
-type Under = { readonly lane: PeerLane; readonly message: PeerMessage; readonly target: Endpoint };
-type Held = Under & { readonly source: Endpoint };
+type InFlight = {
+  readonly lane: PeerLane;
+  readonly message: PeerMessage;
+  readonly target: Endpoint;
+};
+type Held = InFlight & { readonly source: Endpoint };
 
 type Endpoint = {
   readonly node: NodeId;
@@ -68,11 +72,11 @@ type Endpoint = {
   /** The peers for which a call of `onLoss` is scheduled, and its time. */
   readonly lossDue: Map<NodeId, number>;
   /** Decides whether to admit a connecting process. */
-  receive: ((guest: PeerProcess, others: readonly PeerProcess[]) => Admission) | undefined;
+  onPeerConnect: ((peer: PeerProcess, others: readonly PeerProcess[]) => Admission) | undefined;
   /** Receives the admission decisions of other processes. */
-  hearReception: ((by: NodeId, admission: Admission) => void) | undefined;
+  onAdmission: ((by: NodeId, admission: Admission) => void) | undefined;
   /** The processes that have connected here, and when a rejected one may retry. */
-  readonly guests: Map<Endpoint, "connected" | "asking" | number>;
+  readonly inbound: Map<Endpoint, "connected" | "asking" | number>;
   /** The processes that it has reached, and those that have reached it. */
   readonly reached: Set<Endpoint>;
   readonly met: Set<Endpoint>;
@@ -174,9 +178,9 @@ export class SimNetwork {
       handler: undefined,
       onLoss: undefined,
       lossDue: new Map(),
-      receive: undefined,
-      hearReception: undefined,
-      guests: new Map(),
+      onPeerConnect: undefined,
+      onAdmission: undefined,
+      inbound: new Map(),
       reached: new Set(),
       met: new Set(),
     };
@@ -185,7 +189,7 @@ export class SimNetwork {
     });
     this.#endpoints.set(node, [...elsewhere, endpoint]);
     process.onExit = () => {
-      for (const peer of endpoint.guests.keys()) {
+      for (const peer of endpoint.inbound.keys()) {
         const afterMs = this.#isOpenBetween(peer, endpoint) ? resetMs : silenceMs;
         this.#reportLoss(peer, node, afterMs);
       }
@@ -207,10 +211,10 @@ export class SimNetwork {
       },
       successor: () => endpoint.successor,
       onPeerConnect: (receive) => {
-        endpoint.receive = receive;
+        endpoint.onPeerConnect = receive;
       },
       onAdmission: (receive) => {
-        endpoint.hearReception = receive;
+        endpoint.onAdmission = receive;
       },
       factsOf: (peer) => {
         if (peer === node) return facts;
@@ -229,18 +233,18 @@ export class SimNetwork {
 
   /** Resolves a node id to the process at the first reachable address that the source knows. */
   #endpointOf(source: Endpoint, to: NodeId): Endpoint | undefined {
-    const living = this.#processesOf(to).filter(({ process }) => process.alive);
-    const there = (source.addresses.get(to) ?? []).flatMap((address) => {
-      return living.find((one) => one.address === address) ?? [];
+    const alive = this.#processesOf(to).filter(({ process }) => process.alive);
+    const matches = (source.addresses.get(to) ?? []).flatMap((address) => {
+      return alive.find((one) => one.address === address) ?? [];
     });
-    return there.find((one) => this.#isOpenBetween(source, one)) ?? there[0];
+    return matches.find((one) => this.#isOpenBetween(source, one)) ?? matches[0];
   }
 
   /** The process at the other end, if a connection to it is possible. */
   #connected(source: Endpoint, to: NodeId): Endpoint | undefined {
     const target = this.#endpointOf(source, to);
-    if (target === undefined || !agree(source, target)) return undefined;
-    return this.#isOpenBetween(source, target) && this.#isReceived(source, target)
+    if (target === undefined || !compatible(source, target)) return undefined;
+    return this.#isOpenBetween(source, target) && this.#isAdmitted(source, target)
       ? target
       : undefined;
   }
@@ -253,10 +257,10 @@ export class SimNetwork {
    * Whether the target admits this process. With duplicate node IDs, the decision is briefly
    * deferred.
    */
-  #isReceived(source: Endpoint, target: Endpoint): boolean {
-    const { guests } = target;
-    const present = guests.get(source);
-    if (present === "connected") return true;
+  #isAdmitted(source: Endpoint, target: Endpoint): boolean {
+    const { inbound } = target;
+    const status = inbound.get(source);
+    if (status === "connected") return true;
     const ofNode = this.#processesOf(source.node);
     const duplicateIds = ofNode.filter(({ process, end }) => process.alive && end !== source.end);
     // One that was replaced at its own address cannot be reached any more, but can still send.
@@ -265,37 +269,37 @@ export class SimNetwork {
       return true;
     }
     if (!this.#isOpenBetween(source, target)) return false;
-    if (present === "asking" || (present ?? 0) > this.#scheduler.now) return false;
-    guests.set(source, "asking");
+    if (status === "asking" || (status ?? 0) > this.#scheduler.now) return false;
+    inbound.set(source, "asking");
     const others = duplicateIds.filter((one) => {
-      return guests.get(one) === "connected" && this.#isOpenBetween(one, target);
+      return inbound.get(one) === "connected" && this.#isOpenBetween(one, target);
     });
     this.#scheduler.after(2 * this.#config.delayMsMax, () => {
-      target.process.run("call", () => this.#receive(source, target, others));
+      target.process.run("call", () => this.#admit(source, target, others));
     });
     return false;
   }
 
-  #receive(source: Endpoint, target: Endpoint, others: readonly Endpoint[]): void {
-    const { guests } = target;
-    const admission = target.receive?.(guestOf(source), others.map(guestOf)) ?? "welcome";
+  #admit(source: Endpoint, target: Endpoint, others: readonly Endpoint[]): void {
+    const { inbound } = target;
+    const admission = target.onPeerConnect?.(peerOf(source), others.map(peerOf)) ?? "welcome";
     const isIn = admission === "welcome" || admission === "beside";
-    if (admission === "welcome") for (const other of others) guests.delete(other);
+    if (admission === "welcome") for (const other of others) inbound.delete(other);
     target.met.add(source);
     source.process.run("answer", () => {
       if (isIn) this.#connect(source, target);
       else {
-        guests.set(source, this.#scheduler.now + retryMs);
-        source.hearReception?.(target.node, admission);
+        inbound.set(source, this.#scheduler.now + retryMs);
+        source.onAdmission?.(target.node, admission);
       }
     });
   }
 
   #connect(source: Endpoint, target: Endpoint): void {
-    target.guests.set(source, "connected");
+    target.inbound.set(source, "connected");
     if (source.reached.has(target)) return;
     source.reached.add(target);
-    source.hearReception?.(target.node, "welcome");
+    source.onAdmission?.(target.node, "welcome");
   }
 
   /** Delivers an intercepted message to the current process of its target. */
@@ -339,7 +343,7 @@ export class SimNetwork {
   }
 
   /** Restores one direction; held messages arrive now, in order. */
-  mend(from: NodeId, to: NodeId): void {
+  reconnect(from: NodeId, to: NodeId): void {
     const link = this.#link(from, to);
     if (link.cut !== undefined) link.openSince = this.#scheduler.now;
     link.cut = undefined;
@@ -364,7 +368,7 @@ export class SimNetwork {
       for (const to of ends) {
         if (from === to) continue;
         this.degrade(from, to, { delayMs: 0, dropChance: 0 });
-        this.mend(from, to);
+        this.reconnect(from, to);
       }
     }
   }
@@ -382,10 +386,10 @@ export class SimNetwork {
     if (link.cut === "refuse" && message.kind === "answer") {
       this.#reportLoss(target, source.node, resetMs);
     }
-    if (link.cut === "refuse" || !agree(source, target)) return false;
-    if (!this.#isReceived(source, target)) return false;
+    if (link.cut === "refuse" || !compatible(source, target)) return false;
+    if (!this.#isAdmitted(source, target)) return false;
     if (this.intercept?.({ from: source.node, to, lane, message }) === true) return true;
-    if (link.cut === "drop" || this.#unlucky(link)) {
+    if (link.cut === "drop" || this.#shouldDrop(link)) {
       this.#lost++;
       if (!isCall(message)) return true;
       // Only the sender notices a single loss, which is the least that the interface promises.
@@ -408,7 +412,7 @@ export class SimNetwork {
     return true;
   }
 
-  #transmit(source: Endpoint, sent: Under & { readonly link: Link }): void {
+  #transmit(source: Endpoint, sent: InFlight & { readonly link: Link }): void {
     const { link, lane, message, target } = sent;
     const from = source.node;
     const distanceMs = this.#distanceMs(from, target.node);
@@ -437,10 +441,10 @@ export class SimNetwork {
   #meet(source: Endpoint, target: Endpoint): void {
     if (target.met.has(source)) return;
     target.met.add(source);
-    target.receive?.(guestOf(source), []);
+    target.onPeerConnect?.(peerOf(source), []);
   }
 
-  #unlucky(link: Link): boolean {
+  #shouldDrop(link: Link): boolean {
     const chance = (this.calm ? 0 : this.#config.dropChance) + link.extraDropChance;
     return chance > 0 && this.#random.chance(chance);
   }
@@ -475,7 +479,7 @@ export class SimNetwork {
  * Whether two processes are compatible: they are not in different clusters, and each supports the
  * other's cluster version.
  */
-function agree(one: Endpoint, other: Endpoint): boolean {
+function compatible(one: Endpoint, other: Endpoint): boolean {
   const [ours, theirs] = [one.cluster, other.cluster];
   if (ours !== undefined && theirs !== undefined && ours !== theirs) {
     if (isSuccessor(theirs, ours)) one.successor = theirs;
@@ -492,6 +496,6 @@ function isCall({ kind }: PeerMessage): boolean {
   return kind === "call" || kind === "answer";
 }
 
-function guestOf({ node, address, facts }: Endpoint): PeerProcess {
+function peerOf({ node, address, facts }: Endpoint): PeerProcess {
   return { node, address, process: facts.process ?? "" };
 }

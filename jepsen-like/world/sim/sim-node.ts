@@ -22,12 +22,12 @@ import type { ClientCache } from "../../../src/service/client-cache.js";
 import type { FastPath } from "../../../src/service/fast-path.js";
 import { createNodeServices, type NodeServices } from "../../../src/service/node-services.js";
 import { demand } from "../../invariants/violation.js";
-import { KeptTime } from "./checkpoint-age.js";
+import { CheckpointAge } from "./checkpoint-age.js";
 import type { Facts } from "./facts.js";
 import type { TappedDriver } from "./record-tap.js";
 import type { Scheduler } from "./scheduler.js";
 import { epochWallMs, SimClock } from "./sim-clock.js";
-import { type CrashFate, type DiskConfig, SimDisk } from "./sim-disk.js";
+import { type CrashMode, type DiskConfig, SimDisk } from "./sim-disk.js";
 import { SimIdentity } from "./sim-identity.js";
 import type { PowerCut } from "./sim-journal.js";
 import { SimLogger } from "./sim-logger.js";
@@ -145,7 +145,7 @@ export class SimNode {
   /** The store with which this machine began; a new cluster knows the machine by it. */
   readonly storeId: StoreId;
   readonly logger: SimLogger;
-  readonly keptTime = new KeptTime();
+  readonly checkpointAge = new CheckpointAge();
   /** The release of the next process here: operators may install another one. */
   release: PeerFacts = thisRelease;
   /** The address of the next process here: machines may get another one. */
@@ -159,7 +159,7 @@ export class SimNode {
   #running: RunningNode | undefined;
   /** The disk of a replacement elsewhere, and the replaced process that is still running. */
   #spare: SimDisk | undefined;
-  #ghost: RunningNode | undefined;
+  #replaced: RunningNode | undefined;
   /**
    * A second process with the same node id on a machine with an address of its own, and its disk.
    */
@@ -194,7 +194,7 @@ export class SimNode {
 
   /** Every process that runs under this node id, including a replaced one. */
   processes(): RunningNode[] {
-    return [this.#running, this.#ghost, this.#twin?.running].filter((one) => one !== undefined);
+    return [this.#running, this.#replaced, this.#twin?.running].filter((one) => one !== undefined);
   }
 
   /** Whether the process was asked to stop, even if it is paused and does not know yet. */
@@ -219,8 +219,8 @@ export class SimNode {
     });
   }
 
-  /** Starts a process; `begun` gets it before it does anything. */
-  #start(machine: Machine, begun: (running: RunningNode) => void): void {
+  /** Starts a process; `onCreated` gets it before it does anything. */
+  #start(machine: Machine, onCreated: (running: RunningNode) => void): void {
     this.#boots++;
     const { scheduler, random, observer, clockRate } = this.#options;
     let running: RunningNode | undefined;
@@ -243,7 +243,11 @@ export class SimNode {
       const of = (): NodeDriver | undefined => running?.driver;
       const served = { requests: 0 };
       const own = this.#nodeOptions(machine, { process, clock, of });
-      const driver = this.#startDriver(process, { ...own, ...this.#effort(served) }, machine.disk);
+      const driver = this.#startDriver(
+        process,
+        { ...own, ...this.#loadOptions(served) },
+        machine.disk,
+      );
       if (driver === undefined) return;
       if (this.#options.isWatched) driver.onTick(() => "again");
       const services = createNodeServices(driver, { pid: this.#boots });
@@ -264,14 +268,14 @@ export class SimNode {
         cluster,
         served,
       };
-      begun(running);
+      onCreated(running);
       this.onStart?.(running);
       driver.start();
     });
   }
 
   /** Kills the process: its memory is gone, and perhaps its writes in flight. */
-  kill(outcome?: CrashFate): void {
+  kill(outcome?: CrashMode): void {
     const running = this.#running;
     if (running === undefined) return;
     this.#running = undefined;
@@ -313,7 +317,7 @@ export class SimNode {
   /** Writes the shutdown checkpoint and exits. */
   #seal(running: RunningNode): void {
     running.driver.seal(after(running.clock.now(), sealMs), (kept) => {
-      this.#options.facts.copiesKept += kept;
+      this.#options.facts.replicasCheckpointed += kept;
       running.driver.stop();
       this.#options.scheduler.after(lastOutputMs, () => {
         if (this.#running === running) this.kill();
@@ -329,7 +333,7 @@ export class SimNode {
   replace(disk: "empty" | "copied" = "empty"): boolean {
     const isAlone = this.#twin === undefined && this.#spare === undefined;
     if (this.#running === undefined || !isAlone) return false;
-    this.#ghost = this.#running;
+    this.#replaced = this.#running;
     this.#running = undefined;
     this.#spare = disk === "empty" ? this.#newDisk() : this.#copyOfDisk();
     this.logger.note("replaced");
@@ -436,8 +440,8 @@ export class SimNode {
     const stays = this.#options.votes(spare.storeId);
     this.kill();
     this.#spare = undefined;
-    this.#ghost?.process.kill();
-    this.#ghost = undefined;
+    this.#replaced?.process.kill();
+    this.#replaced = undefined;
     if (stays) this.#disk = spare;
     else this.disk.crash();
   }
@@ -480,11 +484,11 @@ export class SimNode {
   #startDriver(process: SimProcess, options: NodeOptions, disk: SimDisk): NodeDriver | undefined {
     try {
       const driver = new NodeDriver(options);
-      demand(!disk.rotten, "corruption", () => `${this.id} starts on a damaged store`);
+      demand(!disk.isCorrupt, "corruption", () => `${this.id} starts on a damaged store`);
       return driver;
     } catch (error) {
       if (!(error instanceof CacheError) || error.code !== "CORRUPT") throw error;
-      demand(disk.rotten, "corruption", () => `${this.id} refuses its store: ${error.message}`);
+      demand(disk.isCorrupt, "corruption", () => `${this.id} refuses its store: ${error.message}`);
       this.#options.facts.refusedStores++;
       this.logger.note(`refuses to start: ${error.message}`);
       process.kill();
@@ -514,7 +518,7 @@ export class SimNode {
 
   /** Exits because another process has the same node id, whichever started first. */
   #exitAsDuplicate(process: SimProcess): void {
-    this.#options.facts.namesakesEnded++;
+    this.#options.facts.duplicateIdExits++;
     this.logger.note("ends: another process has its name");
     this.#options.scheduler.after(lastOutputMs, () => {
       process.kill();
@@ -524,7 +528,9 @@ export class SimNode {
   }
 
   /** Options that derive the process's utilization from its request count. */
-  #effort(served: RunningNode["served"]): Pick<NodeOptions, "busyShare" | "requestsPerSecondMin"> {
+  #loadOptions(
+    served: RunningNode["served"],
+  ): Pick<NodeOptions, "busyShare" | "requestsPerSecondMin"> {
     const { requestMs, scheduler } = this.#options;
     if (requestMs === undefined) return {};
     let before = { at: scheduler.now, requests: 0 };
@@ -599,7 +605,7 @@ export class SimNode {
         transport: network.connect(id, process, { address, facts, end }),
         logStore: disk.open(process),
         journalFiles: disk.journal.open((work) => process.run("disk", work)),
-        checkpoints: this.keptTime.watch(disk.checkpoints(process), clock, of),
+        checkpoints: this.checkpointAge.watch(disk.checkpoints(process), clock, of),
         logger: this.logger,
         metrics,
         identity: new SimIdentity(random.fork()),

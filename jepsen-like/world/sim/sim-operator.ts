@@ -13,7 +13,7 @@ export type SimOperatorOptions = {
   readonly id: number;
   readonly scheduler: Scheduler;
   readonly random: Random;
-  readonly door: SimListener;
+  readonly listener: SimListener;
   readonly nodes: ReadonlyMap<NodeId, SimNode>;
   readonly history: AdminHistory;
   /** Chooses its next command. */
@@ -84,13 +84,15 @@ export class SimOperator {
   }
 
   #send(run: Run, node: NodeId): void {
-    const { scheduler, random, door } = this.#options;
+    const { scheduler, random, listener } = this.#options;
     run.operation.attempts++;
     const left = Math.max(1, run.deadline - scheduler.now);
     const timeoutMs = Math.min(left, 50 + random.float() * 2500);
     const { action, requestId } = run.operation;
     const ask = adminCall(action, { requestId, basisIndex: run.basisIndex });
-    door.ask(node, { kind: "admin", ask }, timeoutMs, (attempt) => this.#onResponse(run, attempt));
+    listener.ask(node, { kind: "admin", ask }, timeoutMs, (attempt) =>
+      this.#onResponse(run, attempt),
+    );
   }
 
   #onResponse(run: Run, attempt: Attempt): void {
@@ -104,22 +106,22 @@ export class SimOperator {
       return;
     }
     if (attempt.kind !== "error") {
-      this.#again(run, attempt.kind !== "unreachable");
+      this.#retry(run, attempt.kind !== "unreachable");
       return;
     }
     const { code, outcome, retryable } = attempt.error;
     if (retryable) {
-      this.#again(run, outcome === "indeterminate");
+      this.#retry(run, outcome === "indeterminate");
     } else if (run.uncertain || run.open > 0) {
       // Another attempt's effect may be the reason for this refusal.
-      this.#again(run, true);
+      this.#retry(run, true);
     } else {
       const isDefinite = definite.test(code) && operation.action.f !== "set";
       this.#end(run, isDefinite ? "ok" : "fail", code);
     }
   }
 
-  #again(run: Run, uncertain: boolean): void {
+  #retry(run: Run, uncertain: boolean): void {
     const { scheduler, random } = this.#options;
     run.uncertain ||= uncertain;
     if (run.over || run.open > 0) return;
@@ -155,13 +157,13 @@ type Run = {
   over: boolean;
 };
 
-type Ask = Extract<Parameters<SimListener["ask"]>[1], { kind: "admin" }>["ask"];
+type AdminHandler = Extract<Parameters<SimListener["ask"]>[1], { kind: "admin" }>["ask"];
 
 /** Turns an action into a call of the admin service. */
 function adminCall(
   action: AdminAction,
   request: Pick<AdminChangeOptions, "requestId" | "basisIndex">,
-): Ask {
+): AdminHandler {
   return (node, deadline, respond) => {
     const options = { ...request, deadline };
     const changed = (result: Changed): void => respond(attemptOf(result));

@@ -10,20 +10,20 @@ import {
   mayDiscardWal,
   mayHandOver,
   nextWatchStep,
-  type Reach,
-  reaches,
+  type Visibility,
+  visibility,
   type WatchFacts,
 } from "../../../src/changes/table-watch.js";
 import { Targets } from "../../../src/changes/targets.js";
 import type { NodeId } from "../../../src/model/ids.js";
 import type { Scheduler } from "./scheduler.js";
 import type { SimDatabase } from "./sim-database.js";
-import type { Question, SimListener } from "./sim-listener.js";
+import type { SimListener, SimRequest } from "./sim-listener.js";
 
 export type SimOriginOptions = {
   readonly scheduler: Scheduler;
   readonly random: Random;
-  readonly door: SimListener;
+  readonly listener: SimListener;
   readonly nodes: readonly NodeId[];
   readonly database: SimDatabase;
   readonly namespace: string;
@@ -136,7 +136,7 @@ export class SimOrigin {
     this.#feed = new ChangeFeed({ from, replicas: hasReplica ? 2 : 0 });
     this.#take();
     const isKnown = slot === this.#nameFor(database.catalogue);
-    if (isKnown && this.#facts) this.#facts = { ...this.#facts, cleared: reaches.everywhere };
+    if (isKnown && this.#facts) this.#facts = { ...this.#facts, cleared: visibility.everywhere };
     this.#follow(this.#feed);
     this.#watch(this.#feed);
   }
@@ -153,11 +153,11 @@ export class SimOrigin {
     this.#facts = { isChanged: false, reach: this.#reach(), cleared: undefined, isNamed };
   }
 
-  #reach(): Reach {
+  #reach(): Visibility {
     const { database, hasReplica = false } = this.#options;
     const { next, end } = this.#moment;
-    if (database.snapshot().oldest < next) return reaches.hidden;
-    return hasReplica && database.replayed < end ? reaches.visible : reaches.everywhere;
+    if (database.snapshot().oldest < next) return visibility.hidden;
+    return hasReplica && database.replayed < end ? visibility.visible : visibility.everywhere;
   }
 
   /** Runs the table watcher's next steps. */
@@ -224,7 +224,7 @@ export class SimOrigin {
   }
 
   #invalidate(targets: Targets, done: () => void): void {
-    const requests: Question[] = [];
+    const requests: SimRequest[] = [];
     for (const [namespace, { isWhole, keys }] of targets.entries()) {
       if (isWhole) requests.push({ kind: "invalidate", namespace, tags: [], wholeNamespace: true });
       for (const key of keys) {
@@ -242,10 +242,10 @@ export class SimOrigin {
   }
 
   /** Tries random nodes until one returns a receipt. */
-  #retry(request: Question, done: () => void): void {
-    const { door, random, nodes } = this.#options;
+  #retry(request: SimRequest, done: () => void): void {
+    const { listener, random, nodes } = this.#options;
     const connection = this.#connection;
-    door.ask(random.pick(nodes), request, attemptMs, (attempt) => {
+    listener.ask(random.pick(nodes), request, attemptMs, (attempt) => {
       if (connection !== this.#connection) return;
       if (attempt.kind === "receipt" && attempt.complete) done();
       else this.#later(() => this.#retry(request, done));

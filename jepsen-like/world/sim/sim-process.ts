@@ -50,12 +50,12 @@ export class SimProcess {
   readonly #soon = new RingBuffer<() => void>();
   #backlog: Wake[] = [];
   #alive = true;
-  #stops = 0;
+  #pauses = 0;
   #running = false;
   #draining = false;
   #observed = false;
   #stall: Stall | undefined;
-  #stoodStill = false;
+  #stalled = false;
   #doomed = false;
   /** When the process last started or resumed. */
   #awakeSince: number;
@@ -77,7 +77,7 @@ export class SimProcess {
 
   /** The time since which it has run without a pause; Infinity if it is not running. */
   get awakeSince(): number {
-    return this.#alive && this.#stops === 0 ? this.#awakeSince : Number.POSITIVE_INFINITY;
+    return this.#alive && this.#pauses === 0 ? this.#awakeSince : Number.POSITIVE_INFINITY;
   }
 
   /** Whether it was neither killed nor ended. */
@@ -96,20 +96,20 @@ export class SimProcess {
 
   /** Whether it is paused, by SIGSTOP or in the middle of work. */
   get paused(): boolean {
-    return this.#stops > 0;
+    return this.#pauses > 0;
   }
 
   /** Whether it paused in the middle of the current piece of work. */
-  get stoodStill(): boolean {
-    return this.#stoodStill;
+  get stalled(): boolean {
+    return this.#stalled;
   }
 
   /** Runs work inside the process: at once, or behind its backlog. Dropped when it is dead. */
   run(reason: WakeReason, work: () => void): void {
     if (!this.#alive) return;
-    if (this.#stops > 0 || this.#running || this.#backlog.length > 0) {
+    if (this.#pauses > 0 || this.#running || this.#backlog.length > 0) {
       this.#backlog.push({ reason, work });
-      if (this.#stops === 0 && !this.#running) this.#drain();
+      if (this.#pauses === 0 && !this.#running) this.#drain();
       return;
     }
     this.#enter(reason, work);
@@ -127,15 +127,15 @@ export class SimProcess {
 
   /** Pauses the process between two tasks; pauses nest. */
   pause(): void {
-    this.#stops++;
+    this.#pauses++;
   }
 
   /** Continues with the backlog. */
   resume(): void {
-    if (this.#stops === 0) return;
-    this.#stops--;
+    if (this.#pauses === 0) return;
+    this.#pauses--;
     this.#awakeSince = this.#scheduler.now;
-    if (this.#stops > 0 || !this.#alive) return;
+    if (this.#pauses > 0 || !this.#alive) return;
     this.#shuffleBacklog();
     if (!this.#running) this.#drain();
   }
@@ -168,39 +168,39 @@ export class SimProcess {
     this.#stall = undefined;
     if (stall.timeIsOld) {
       const time = read();
-      this.#standStill(stall);
+      this.#stallNow(stall);
       return time;
     }
-    this.#standStill(stall);
+    this.#stallNow(stall);
     return read();
   }
 
   /** Lets a checker inspect the process without being part of its work. */
-  observe<T>(look: () => T): T {
+  observe<T>(inspect: () => T): T {
     const before = this.#observed;
     this.#observed = true;
     try {
-      return look();
+      return inspect();
     } finally {
       this.#observed = before;
     }
   }
 
-  #standStill({ milliseconds, onStall }: Stall): void {
-    this.#stops++;
-    this.#stoodStill = true;
+  #stallNow({ milliseconds, onStall }: Stall): void {
+    this.#pauses++;
+    this.#stalled = true;
     onStall();
     this.#scheduler.runUntil(this.#scheduler.now + milliseconds);
-    this.#stops--;
+    this.#pauses--;
     this.#awakeSince = this.#scheduler.now;
     // It was stopped from outside meanwhile: pause until that ends too.
-    while (this.#alive && this.#stops > 0) this.#scheduler.runUntil(this.#scheduler.now + 10);
+    while (this.#alive && this.#pauses > 0) this.#scheduler.runUntil(this.#scheduler.now + 10);
     if (!this.#alive) throw new ProcessDied();
   }
 
   #enter(reason: WakeReason, work: () => void): void {
     this.#running = true;
-    this.#stoodStill = false;
+    this.#stalled = false;
     try {
       this.onEnter?.();
       this.#observer.began(reason);
@@ -215,7 +215,7 @@ export class SimProcess {
       this.#running = false;
     }
     this.#observer.ended(reason);
-    if (this.#alive && this.#stops === 0) this.#drain();
+    if (this.#alive && this.#pauses === 0) this.#drain();
   }
 
   /** Handles the backlog, one task per event, so that checkers see every step. */
@@ -224,7 +224,7 @@ export class SimProcess {
     this.#draining = true;
     this.#scheduler.after(backlogStepMs, () => {
       this.#draining = false;
-      if (!this.#alive || this.#stops > 0 || this.#running) return;
+      if (!this.#alive || this.#pauses > 0 || this.#running) return;
       const next = this.#backlog.shift();
       if (next !== undefined) this.#enter(next.reason, next.work);
     });

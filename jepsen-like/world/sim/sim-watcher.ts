@@ -24,7 +24,7 @@ export type SimWatcherOptions = {
   readonly id: number;
   readonly scheduler: Scheduler;
   readonly random: Random;
-  readonly door: SimListener;
+  readonly listener: SimListener;
   readonly nodes: ReadonlyMap<NodeId, SimNode>;
   /** Gets every message as it arrives. */
   readonly streams: MapStreams;
@@ -40,12 +40,12 @@ function watchHandler(node: RunningNode): (call: unknown) => void {
   if (handler === undefined) {
     const { driver, clock } = node;
     const context = { clock, logger: driver.options.ports.logger, guard: openGuard };
-    const made = topologyHandlers(context, {
+    const unguarded = topologyHandlers(context, {
       self: driver.self,
       state: () => driver.state,
       onState: (listener) => driver.machine.listen(listener),
     });
-    const { watchTopology } = guarded(openGuard, topologyServiceWithFrames, made);
+    const { watchTopology } = guarded(openGuard, topologyServiceWithFrames, unguarded);
     handler = watchTopology as unknown as (call: unknown) => void;
     handlers.set(node, handler);
   }
@@ -83,19 +83,19 @@ export class SimWatcher {
   }
 
   #connect(): void {
-    const { scheduler, random, nodes, door } = this.#options;
+    const { scheduler, random, nodes, listener } = this.#options;
     if (this.#stopped) return;
     const id = random.pick([...nodes.keys()]);
     scheduler.after(random.float() * reconnectMsMax, () => {
       const node = nodes.get(id);
       const running = node?.running;
-      if (running === undefined || door.isCut(id)) this.#connect();
-      else this.#ask(id, running);
+      if (running === undefined || listener.isCut(id)) this.#connect();
+      else this.#subscribe(id, running);
     });
   }
 
   /** Opens a stream once the process runs. If it dies while paused, tries another node. */
-  #ask(id: NodeId, node: RunningNode): void {
+  #subscribe(id: NodeId, node: RunningNode): void {
     const { scheduler } = this.#options;
     const { process } = node;
     let isOpen = false;
@@ -103,16 +103,16 @@ export class SimWatcher {
       isOpen = true;
       this.#open(id, node);
     });
-    const look = (): void => {
+    const poll = (): void => {
       if (isOpen) return;
-      if (process.alive) scheduler.after(pollMs, look);
+      if (process.alive) scheduler.after(pollMs, poll);
       else this.#connect();
     };
-    look();
+    poll();
   }
 
   #open(id: NodeId, node: RunningNode): void {
-    const { scheduler, streams, id: watcher, door } = this.#options;
+    const { scheduler, streams, id: watcher, listener } = this.#options;
     const stream = streams.opened(watcher, id);
     let broken = false;
     let streamed: ClusterMap | undefined;
@@ -120,12 +120,12 @@ export class SimWatcher {
       if (broken) return;
       const message = cache.v1.WatchTopologyResponse.decode(bytes);
       streamed = mapAfter(streamed, message);
-      this.#take(streamed, message, { stream, sent });
+      this.#apply(streamed, message, { stream, sent });
     });
-    const look = (): void => {
-      const lives = node.process.alive && !door.isCut(id);
-      if (lives) {
-        scheduler.after(pollMs, look);
+    const poll = (): void => {
+      const isAlive = node.process.alive && !listener.isCut(id);
+      if (isAlive) {
+        scheduler.after(pollMs, poll);
         return;
       }
       broken = true;
@@ -133,10 +133,10 @@ export class SimWatcher {
       this.#connect();
     };
     watchHandler(node)(call);
-    scheduler.after(pollMs, look);
+    scheduler.after(pollMs, poll);
   }
 
-  #take(
+  #apply(
     streamed: ClusterMap,
     { full, mapVersion }: Message,
     from: { readonly stream: number; readonly sent: string },

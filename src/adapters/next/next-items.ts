@@ -148,12 +148,12 @@ export class NextItems {
 
   /**
    * @param readerTags tags that apply to this reader, besides the entry's own
-   * @param otherwise a fallback lookup for when the cluster has no entry
+   * @param fallback a fallback lookup for when the cluster has no entry
    */
   async read<Content>(
     name: string,
     readerTags: readonly string[],
-    otherwise?: (items: Items) => Promise<ServableItem<Content> | undefined>,
+    fallback?: (items: Items) => Promise<ServableItem<Content> | undefined>,
   ): Promise<Read<Content>> {
     const prefix = slotPrefix(name);
     const result = await this.attempt(`read ${name}`, async (items) => {
@@ -172,7 +172,7 @@ export class NextItems {
         const isStale = freshness === "stale";
         if (freshness !== "expired")
           item = { content, tags, renderMs, ageMs: lookup.ageMs, isStale };
-      } else item = await otherwise?.(items);
+      } else item = await fallback?.(items);
       // The invalidation that was just found, or applied, may be later than the first stamp.
       const isOutdated = item === undefined ? lookup.status === "HIT" : item.isStale;
       return { item, stamp: isOutdated ? await this.#takeStamp(items, prefix) : stamp };
@@ -254,11 +254,11 @@ export class NextItems {
     const { baseline, tagLists, ageMs, predatesBaseline = false } = candidate;
     const tags = tagLists.flat();
     if (this.#queue.hasAny(tags)) return "expired";
-    const holds = async (clusterTag: (tag: string) => string, lists = tagLists) => {
+    const isUnchanged = async (clusterTag: (tag: string) => string, lists = tagLists) => {
       const results = lists.map((list) => areUnchanged(items, baseline, list.map(clusterTag)));
       return (await Promise.all(results)).every(Boolean);
     };
-    const check = () => Promise.all([holds(expiryTag), holds(staleTag)]);
+    const check = () => Promise.all([isUnchanged(expiryTag), isUnchanged(staleTag)]);
     const [first, records] = await Promise.all([
       check(),
       readRecords(items, tags, predatesBaseline),
@@ -275,7 +275,7 @@ export class NextItems {
     const overdue = soft.filter(isOverdue).map(({ tag }) => [tag]);
     // A revalidation in another region leaves no record here.
     if (isLinked(items)) overdue.push(tags.filter((tag) => !soft.some((one) => one.tag === tag)));
-    return (await holds(staleTag, overdue)) ? "stale" : "expired";
+    return (await isUnchanged(staleTag, overdue)) ? "stale" : "expired";
   }
 
   /** Runs a cache operation. Returns undefined if it fails. */

@@ -14,7 +14,7 @@ export class RenderStarts {
 
   add(key: string, start: RenderStart): void {
     const starts = [...(this.#starts.get(key) ?? []), start];
-    if (starts.length > startsPerKeyMax) thin(starts);
+    if (starts.length > startsPerKeyMax) dropClosest(starts);
     this.#starts.delete(key);
     this.#starts.set(key, starts);
     const [oldest = ""] = this.#starts.keys();
@@ -29,7 +29,7 @@ export class RenderStarts {
 }
 
 /** Drops the read that is closest to its predecessor, which is then used in its place. */
-function thin(starts: RenderStart[]): void {
+function dropClosest(starts: RenderStart[]): void {
   const gaps = starts.slice(1, -1).map(({ at }, before) => at - (starts[before]?.at ?? 0));
   starts.splice(1 + gaps.indexOf(Math.min(...gaps)), 1);
 }

@@ -106,15 +106,15 @@ async function invalidate(items: Items, kind: Kind, tags: readonly string[]): Pr
   await items.invalidateTags(targets);
 }
 
-/** @param expiredToo whether to also read the `expired` records that guards already cover */
+/** @param includeExpired whether to also read the `expired` records that guards already cover */
 export async function readRecords(
   items: Items,
   tags: readonly string[],
-  expiredToo: boolean,
+  includeExpired: boolean,
 ): Promise<RevalidationRecord[]> {
   const read = (kind: Kind, tag: string) => readRecord(items, kind, tag);
   const reads = [...new Set(tags)].flatMap((tag) =>
-    expiredToo || !isValidTag(tag)
+    includeExpired || !isValidTag(tag)
       ? [read("stale", tag), read("expired", tag)]
       : [read("stale", tag)],
   );

@@ -44,9 +44,9 @@ export class AnalysisCache {
   }
 
   /** Returns the analysis or a failure reason. Asynchronous only if it must query the database. */
-  get(sql: string, facts: SessionState, board: QueryBoard): NonNullable<Entry["result"]> {
+  get(sql: string, session: SessionState, board: QueryBoard): NonNullable<Entry["result"]> {
     const entry = this.#entries.get(sql);
-    const isCurrent = entry.schemaVersion === board.schemaVersion && entry.session === facts.text;
+    const isCurrent = entry.schemaVersion === board.schemaVersion && entry.session === session.text;
     const isDue = entry.retryAt !== undefined && performance.now() >= entry.retryAt;
     if (entry.result !== undefined && isCurrent && !isDue) return entry.result;
     if (this.#queued >= burst) return busyReason;
@@ -58,8 +58,8 @@ export class AnalysisCache {
     }
     const isFirst = this.#queued++ === 0;
     const pending: Promise<Analysis | string> = this.#queue.then(async () => {
-      const late = delay(timeoutMs, "its analysis timed out", { ref: false });
-      const result = await Promise.race([this.#analyze(sql, facts, board), late]);
+      const timeout = delay(timeoutMs, "its analysis timed out", { ref: false });
+      const result = await Promise.race([this.#analyze(sql, session, board), timeout]);
       this.#queued--;
       if (result === busyReason) this.#tokens++;
       if (entry.pending !== pending) return result;
@@ -69,7 +69,7 @@ export class AnalysisCache {
     });
     this.#queue = pending;
     entry.schemaVersion = board.schemaVersion;
-    entry.session = facts.text;
+    entry.session = session.text;
     entry.retryAt = undefined;
     entry.pending = pending;
     // Callers do not wait for the analyses of other statements.
@@ -77,11 +77,16 @@ export class AnalysisCache {
     return entry.result;
   }
 
-  async #analyze(sql: string, facts: SessionState, board: QueryBoard): Promise<Analysis | string> {
+  async #analyze(
+    sql: string,
+    session: SessionState,
+    board: QueryBoard,
+  ): Promise<Analysis | string> {
     try {
       if (await this.#isTransactionOpen()) return "a connection of the pool is in a transaction";
       const { epoch } = board;
-      if (facts.isReplica && epoch !== undefined) return await this.#onStandby(sql, board, epoch);
+      if (session.isReplica && epoch !== undefined)
+        return await this.#analyzeOnStandby(sql, board, epoch);
       return await analyze(sql, board, { runSql: this.#runSql, batch: this.#batch });
     } catch (error) {
       // Drizzle wraps the driver's error in one that quotes the whole query.
@@ -90,7 +95,11 @@ export class AnalysisCache {
   }
 
   /** Prevents an analysis of a standby's older schema from being cached as current. */
-  async #onStandby(sql: string, board: QueryBoard, epoch: string): Promise<Analysis | string> {
+  async #analyzeOnStandby(
+    sql: string,
+    board: QueryBoard,
+    epoch: string,
+  ): Promise<Analysis | string> {
     const version = `${epoch} ${board.schemaVersion}`;
     const known = this.#schema?.version === version ? this.#schema.at : undefined;
     const at = known ?? (await this.#worker.watermark(epoch));

@@ -3,7 +3,7 @@
 
 import { databaseIdQuery } from "../../sdk/query-board.js";
 import { type Decoders, decodingColumns, decodingOf } from "./decoding.js";
-import { codeChangesSettings, setCommand } from "./sql-words.js";
+import { codeChangesSettings, setCommand } from "./sql-lexer.js";
 
 export type Rows = readonly Readonly<Record<string, unknown>>[];
 export type Statement = readonly [sql: string, values?: readonly string[]];
@@ -102,9 +102,9 @@ export class DatabaseSession {
   get(): SessionState | string | Promise<SessionState | string> {
     const now = performance.now();
     if (now >= this.#nextAt) this.#pendingQuery ??= this.#refresh(now);
-    const facts = this.#stateAt(now);
-    if (facts !== undefined || this.#pendingQuery === undefined)
-      return facts ?? "the database session's settings are not known yet";
+    const state = this.#stateAt(now);
+    if (state !== undefined || this.#pendingQuery === undefined)
+      return state ?? "the database session's settings are not known yet";
     return this.#pendingQuery.then(
       () => this.#stateAt(performance.now()) ?? "the database session's settings are not known yet",
     );
@@ -170,10 +170,10 @@ export class DatabaseSession {
    * Settings may change permanently. If an earlier value returns, the pool's connections differ.
    */
   #recordChange(text: string, now: number): void {
-    const { text: former = "" } = this.#state ?? {};
+    const { text: previous = "" } = this.#state ?? {};
     const replacedAt = this.#history.get(text) ?? Number.NEGATIVE_INFINITY;
     this.#history.clear();
-    this.#history.set(former, now);
+    this.#history.set(previous, now);
     if (now - replacedAt > mixedMs) return;
     const reason = "pooled database connections have different session settings";
     this.#problem = { text: reason, until: now + mixedMs };

@@ -34,7 +34,7 @@ function stopWaiting(option: object): void {
   }
 }
 
-const listening: PropertyDescriptor = {
+const clientTrap: PropertyDescriptor = {
   configurable: true,
   set(this: { readonly session?: Holder }, value: unknown) {
     const defaults = { value, configurable: true, enumerable: true, writable: true };
@@ -51,7 +51,7 @@ const listening: PropertyDescriptor = {
     session.cache = undefined;
     if (session.options !== undefined) session.options.cache = undefined;
     // The option may be reused for another database object.
-    Object.defineProperty(Object.getPrototypeOf(this), "$client", listening);
+    Object.defineProperty(Object.getPrototypeOf(this), "$client", clientTrap);
     wrap(this);
   },
 };
@@ -65,7 +65,7 @@ export function drizzleOption(wrap: Wrap): DrizzleOption {
     onMutate: async (targets) => invalidate?.(targets),
   };
   waiting.add(option);
-  Reflect.defineProperty(Object.prototype, "$client", listening);
+  Reflect.defineProperty(Object.prototype, "$client", clientTrap);
   wraps.set(option, (db) => {
     stopWaiting(option);
     invalidate = wrap(db);

@@ -19,7 +19,7 @@ import { type NeonClient, neonBatch } from "./neon-batch.js";
 import { QueryCache, withOptions, writesOf } from "./query-cache.js";
 import type { Load, Prelude } from "./query-load.js";
 import type { QueryCacheOptions, TableUse, Write } from "./query-types.js";
-import { classify } from "./sql-words.js";
+import { classify } from "./sql-lexer.js";
 
 type Run = () => Promise<unknown>;
 type Fields = Readonly<Record<string | symbol, unknown>>;
@@ -35,11 +35,11 @@ type Prepared = PgConfigs & {
   executor?(params?: readonly unknown[]): Promise<unknown>;
 };
 type Work = (tx: Transaction) => Promise<unknown>;
-type Transact = (work: Work, ...more: unknown[]) => Promise<unknown>;
+type Transact = (work: Work, ...args: unknown[]) => Promise<unknown>;
 type Transaction = { readonly session: Session; transaction: Transact };
 type Batched = { _prepare(): { getQuery(): Text } };
 export type Session = {
-  prepareQuery(query: Text, ...more: unknown[]): Prepared;
+  prepareQuery(query: Text, ...args: unknown[]): Prepared;
   transaction: Transact;
   readonly client?: unknown;
   /** Only Neon over HTTP, which has no other transactions. */
@@ -54,7 +54,7 @@ type Execution = Text & {
   readonly load: Load<unknown>;
 };
 /** The arguments of `$withCache`. */
-type OwnConfig = {
+type CacheConfig = {
   readonly enable?: boolean;
   readonly tag?: string;
   readonly config?: { ex?: number; px?: number };
@@ -84,11 +84,11 @@ export class CachedSession {
       decoders: () => this.#decoders(),
       batch: (statements) => this.#batch(statements),
     });
-    session.prepareQuery = (query, ...more) =>
-      this.#intercept(prepare(query, ...more), query, more);
-    session.transaction = (work, ...more) => {
+    session.prepareQuery = (query, ...args) =>
+      this.#intercept(prepare(query, ...args), query, args);
+    session.transaction = (work, ...args) => {
       const writes: Write[] = [];
-      return this.#cache.write(writes, () => transact(this.#watched(work, writes), ...more));
+      return this.#cache.write(writes, () => transact(this.#tracked(work, writes), ...args));
     };
     const batch = session.batch?.bind(session);
     if (batch === undefined) return;
@@ -130,12 +130,12 @@ export class CachedSession {
 
   /**
    * Runs a query after a prelude, and returns the driver's result.
-   * @param more the other arguments with which Drizzle prepared it
+   * @param args the other arguments with which Drizzle prepared it
    */
-  async #after(
+  async #runWithPrelude(
     { statements, done }: Prelude,
     { sql, params, form, isUndecoded }: Omit<Execution, "load">,
-    more: readonly unknown[],
+    args: readonly unknown[],
   ): Promise<unknown> {
     if (this.#neon) {
       const results = await neonBatch(this.#neon, [...statements, [sql, params, form !== "raw"]]);
@@ -145,7 +145,7 @@ export class CachedSession {
     let result: unknown;
     const work = async (tx: Pick<Transaction, "session">): Promise<void> => {
       done(await runEach(this.#runnerIn(tx), statements));
-      const prepared = tx.session.prepareQuery({ sql, params }, ...more);
+      const prepared = tx.session.prepareQuery({ sql, params }, ...args);
       if (isUndecoded) skipDecoding(prepared);
       result = await (prepared.executor?.(params) ?? driverResultOf(prepared));
     };
@@ -159,22 +159,22 @@ export class CachedSession {
     return runnerOn(session);
   }
 
-  #intercept(prepared: Prepared, { sql }: Text, more: readonly unknown[]): Prepared {
+  #intercept(prepared: Prepared, { sql }: Text, args: readonly unknown[]): Prepared {
     const { executor, queryWithCache } = prepared;
     const hasToken = this.#neon && watchToken(prepared);
     if (executor !== undefined) {
-      const [mode, , mapper] = more;
+      const [mode, , mapper] = args;
       const form = mode === "raw" ? mode : `${mode} ${mapper !== undefined}`;
       prepared.executor = (params) => {
         const query = { sql, params: params ?? [], form, isUndecoded: false };
         const load: Load<unknown> = (prelude) =>
           prelude && !this.#neon
-            ? this.#after(prelude, query, more)
+            ? this.#runWithPrelude(prelude, query, args)
             : executor.call(prepared, params);
         return this.#run({ load, ...query });
       };
     } else if (queryWithCache !== undefined) {
-      const [fields, , , mapper, , own] = more;
+      const [fields, , , mapper, , config] = args;
       const form = fields === undefined && mapper === undefined ? "raw" : "arrays";
       // Otherwise Drizzle would consult its own cache.
       prepared.cache = undefined;
@@ -185,8 +185,10 @@ export class CachedSession {
         const wrapped = (work: Run) => queryWithCache.call(prepared, text, params, work);
         const query = { sql: text, params, form, isUndecoded: types !== undefined };
         const load: Load<unknown> = (prelude) =>
-          prelude && !hasToken?.() ? this.#after(prelude, query, more) : wrapped(run);
-        const result = await withOwn(own as OwnConfig, () => this.#run({ load, ...query }));
+          prelude && !hasToken?.() ? this.#runWithPrelude(prelude, query, args) : wrapped(run);
+        const result = await withCacheConfig(config as CacheConfig, () =>
+          this.#run({ load, ...query }),
+        );
         return types === undefined ? result : wrapped(async () => decodeRows(result, types));
       };
     } else this.#cache.warn("this version of Drizzle is not supported; use 0.44 to 1.0");
@@ -216,23 +218,23 @@ export class CachedSession {
   }
 
   /** Transactions bypass the cache. Their writes are recorded when they end. */
-  #watched(work: Work, writes: Write[], outer?: Session): Work {
+  #tracked(work: Work, writes: Write[], outer?: Session): Work {
     return (tx) => {
       const { session } = tx;
       // postgres.js gives each nested transaction a new session.
       const nest = tx.transaction.bind(tx);
-      tx.transaction = (inner, ...more) => nest(this.#watched(inner, writes, session), ...more);
+      tx.transaction = (inner, ...args) => nest(this.#tracked(inner, writes, session), ...args);
       if (session === this.#session) {
         // Drizzle treats the client as a single connection.
         this.pin();
         writes.push({ tables: undefined, calls: [] });
       } else if (session !== outer) {
         const prepare = session.prepareQuery.bind(session);
-        session.prepareQuery = (query, ...more) => {
+        session.prepareQuery = (query, ...args) => {
           writes.push(...writesOf(query.sql));
           this.#cache.observe(query.sql, true);
           this.#cache.readDirectly({ name: query.sql });
-          return prepare(query, ...more);
+          return prepare(query, ...args);
         };
       }
       return work(tx);
@@ -308,10 +310,10 @@ function tableOf(table: string | object): TableUse {
 }
 
 /** Also applies the options of Drizzle's `$withCache`. */
-function withOwn<Result>(own: OwnConfig | undefined, run: () => Result): Result {
-  if (own === undefined) return run();
-  const { ex, px = ex === undefined ? undefined : ex * 1000 } = own.config ?? {};
+function withCacheConfig<Result>(config: CacheConfig | undefined, run: () => Result): Result {
+  if (config === undefined) return run();
+  const { ex, px = ex === undefined ? undefined : ex * 1000 } = config.config ?? {};
   const ttl = px === undefined ? {} : { ttl: px };
-  const tags = own.tag === undefined ? {} : { tags: [own.tag] };
-  return withOptions(own.enable === false ? { fresh: true } : { ...ttl, ...tags }, run);
+  const tags = config.tag === undefined ? {} : { tags: [config.tag] };
+  return withOptions(config.enable === false ? { fresh: true } : { ...ttl, ...tags }, run);
 }

@@ -5,7 +5,7 @@
 import { type KeyKind, keyKindSql } from "../../sdk/query-board.js";
 import { type Batch, firstUserOid } from "./database-session.js";
 import { type PlanNode, parameterOffset } from "./plan-filters.js";
-import { shiftParameters } from "./sql-words.js";
+import { shiftParameters } from "./sql-lexer.js";
 
 type Relation = {
   readonly schema: string;

@@ -10,7 +10,7 @@ import { QueryCache, writesOf } from "./query-cache.js";
 import type { Load, Prelude } from "./query-load.js";
 import type { QueryCacheOptions, Write } from "./query-types.js";
 import type { ValueClass } from "./result-codec.js";
-import { beginsTransaction, classify, endsWithCommit } from "./sql-words.js";
+import { beginsTransaction, classify, endsWithCommit } from "./sql-lexer.js";
 
 /** The relevant parts of Kysely's interfaces, as of versions 0.27 to 0.29. */
 type Compiled = {
@@ -20,8 +20,8 @@ type Compiled = {
 };
 type Rows = { readonly rows: unknown[] };
 export type Connection = {
-  executeQuery(query: Compiled, ...more: unknown[]): Promise<Rows>;
-  streamQuery(query: Compiled, ...more: unknown[]): AsyncIterableIterator<Rows>;
+  executeQuery(query: Compiled, ...args: unknown[]): Promise<Rows>;
+  streamQuery(query: Compiled, ...args: unknown[]): AsyncIterableIterator<Rows>;
   /** Since Kysely 0.29, for queries with an abort signal. */
   collectSessionInfo?(): Promise<void>;
   cancelQuery?(withConnection: WithConnection): Promise<void>;
@@ -80,7 +80,7 @@ async function inTransaction<Result>(
   return work(runSql).finally(() => runSql("ROLLBACK").catch(() => undefined));
 }
 
-function after(
+function runWithPrelude(
   { statements, done }: Prelude,
   connection: Connection,
   execute: (connection: Connection) => Promise<Rows>,
@@ -234,7 +234,9 @@ export class CachedConnection implements Connection {
   readonly #queries: QueryCache;
   readonly #withConnection: WithConnection;
   /** The underlying connection, acquired on demand, and its release function. */
-  #acquired: { readonly real: Promise<Connection>; readonly back: () => Promise<void> } | undefined;
+  #acquired:
+    | { readonly real: Promise<Connection>; readonly release: () => Promise<void> }
+    | undefined;
   readonly #acquiredAfter = compilations;
   #isPinned = false;
   /** Whether the caller awaits {@link release} before it sees the result. */
@@ -270,23 +272,23 @@ export class CachedConnection implements Connection {
 
   async release(): Promise<void> {
     if (this.#onlyStatement !== undefined) this.#queries.observePooled(this.#onlyStatement);
-    const taken = this.#acquired;
+    const acquired = this.#acquired;
     this.#acquired = undefined;
-    await taken?.back();
+    await acquired?.release();
     if (this.#deferred.length > 0) await this.#queries.committed(this.#deferred.splice(0));
   }
 
-  executeQuery(query: Compiled, ...more: unknown[]): Promise<Rows> {
+  executeQuery(query: Compiled, ...args: unknown[]): Promise<Rows> {
     const wasPinned = this.#isPinned || (compilationOf.get(query) ?? 0) > this.#acquiredAfter;
     // A second statement proves that the connection is pinned.
     this.pin();
     // With an abort signal, Kysely releases the connection in the background.
-    this.#isReleaseAwaited = !wasPinned && !(more[0] as { signal?: unknown } | undefined)?.signal;
+    this.#isReleaseAwaited = !wasPinned && !(args[0] as { signal?: unknown } | undefined)?.signal;
     this.#isCancelled = false;
     const execute = async (real: Connection): Promise<Rows> => {
       if (this.#isCancellable) await real.collectSessionInfo?.();
       if (this.#isCancelled) throw new Error("the query was cancelled before it started");
-      return real.executeQuery(query, ...more);
+      return real.executeQuery(query, ...args);
     };
     this.#onlyStatement = wasPinned ? undefined : query.sql;
     const mayBeCached = !wasPinned && classify(query.sql).isQuery;
@@ -296,10 +298,10 @@ export class CachedConnection implements Connection {
     return result.finally(() => cacheableQueries.delete(query));
   }
 
-  async *streamQuery(query: Compiled, ...more: unknown[]): AsyncIterableIterator<Rows> {
+  async *streamQuery(query: Compiled, ...args: unknown[]): AsyncIterableIterator<Rows> {
     this.pin();
     try {
-      yield* (await this.#real()).streamQuery(query, ...more);
+      yield* (await this.#real()).streamQuery(query, ...args);
     } finally {
       // It may have been a write with RETURNING.
       await this.statements.run(query, async () => ({ rows: [] }));
@@ -333,7 +335,8 @@ export class CachedConnection implements Connection {
   ): Promise<Rows> {
     let isAwaited = true;
     const load: Load<unknown[]> = async (prelude) => {
-      const run = (real: Connection) => (prelude ? after(prelude, real, execute) : execute(real));
+      const run = (real: Connection) =>
+        prelude ? runWithPrelude(prelude, real, execute) : execute(real);
       // A background refresh may run after this connection has been released.
       return (await (isAwaited ? this.#real().then(run) : this.#withConnection(run))).rows;
     };
@@ -353,17 +356,17 @@ export class CachedConnection implements Connection {
     });
     let borrowed: Promise<void> | undefined;
     const real = new Promise<Connection>((resolve, reject) => {
-      const keep = (connection: Connection): Promise<void> => {
+      const hold = (connection: Connection): Promise<void> => {
         resolve(connection);
         return ended;
       };
-      borrowed = this.#withConnection(keep).catch(reject);
+      borrowed = this.#withConnection(hold).catch(reject);
     });
-    const back = async (): Promise<void> => {
+    const release = async (): Promise<void> => {
       end();
       await borrowed;
     };
-    this.#acquired = { real, back };
+    this.#acquired = { real, release };
     return real;
   }
 }

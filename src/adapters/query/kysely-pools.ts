@@ -17,41 +17,41 @@ import {
 } from "./kysely-connection.js";
 import type { QueryCache } from "./query-cache.js";
 import type { Write } from "./query-types.js";
-import { changesSettings, classify } from "./sql-words.js";
+import { changesSettings, classify } from "./sql-lexer.js";
 
 type Provider = { provideConnection: WithConnection };
 
-const wanted = new AsyncLocalStorage<CacheSource>();
+const currentCache = new AsyncLocalStorage<CacheSource>();
 const pools = new WeakMap<Provider, Pool>();
 const watched = new WeakSet<object>();
 
 /** Runs queries against this cache. */
 export function withCache<Result>(cache: CacheSource, run: () => Result): Result {
-  return wanted.run(cache, run);
+  return currentCache.run(cache, run);
 }
 
-/** @param made Kysely's class DefaultConnectionProvider; a bundle without Kysely has none */
-export function watchPools(made: { readonly prototype: object } | undefined): void {
-  if (made === undefined || watched.has(made)) return;
-  watched.add(made);
-  const prototype = made.prototype as Provider;
+/** @param provider Kysely's class DefaultConnectionProvider; a bundle without Kysely has none */
+export function watchPools(provider: { readonly prototype: object } | undefined): void {
+  if (provider === undefined || watched.has(provider)) return;
+  watched.add(provider);
+  const prototype = provider.prototype as Provider;
   const provide = prototype.provideConnection;
   prototype.provideConnection = function (this: Provider, work) {
     const pool = pools.get(this) ?? new Pool(provide.bind(this) as WithConnection);
     pools.set(this, pool);
-    return pool.provide(work, wanted.getStore());
+    return pool.provide(work, currentCache.getStore());
   };
 }
 
 /**
  * Detects pinned connections, as in `db.connection()`. Drivers cannot distinguish them, but Kysely
  * provides each through this class.
- * @param made Kysely's class SingleConnectionProvider; a bundle without Kysely has none
+ * @param provider Kysely's class SingleConnectionProvider; a bundle without Kysely has none
  */
-export function watchPinning(made: { readonly prototype: object } | undefined): void {
-  if (made === undefined || watched.has(made)) return;
-  watched.add(made);
-  const prototype = made.prototype as Provider;
+export function watchPinning(provider: { readonly prototype: object } | undefined): void {
+  if (provider === undefined || watched.has(provider)) return;
+  watched.add(provider);
+  const prototype = provider.prototype as Provider;
   const provide = prototype.provideConnection;
   prototype.provideConnection = function (this: Provider, work) {
     return (provide.bind(this) as WithConnection)((connection) => {
@@ -85,7 +85,7 @@ class Pool implements Listener {
       await this.#withConnection(async () => {});
     if (cache === undefined || this.#hasOwnDialect) return this.#withConnection(work);
     const connection = new CachedConnection(
-      this.#queries ?? this.#begin(cache),
+      this.#queries ?? this.#createCache(cache),
       this.#withConnection,
     );
     try {
@@ -116,7 +116,7 @@ class Pool implements Listener {
     else for (const name of classify(statement).unknownCalls) this.#called.add(name);
   }
 
-  #begin(cache: CacheSource): QueryCache {
+  #createCache(cache: CacheSource): QueryCache {
     this.#queries = kyselyCache(cache, {}, this.#withConnection);
     if (this.#setting !== undefined) this.#queries.observe(this.#setting, false);
     this.#queries.recordCalls(this.#called);

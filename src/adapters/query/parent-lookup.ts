@@ -7,7 +7,7 @@ import type { KeyColumn, KeyKind, TrackedTable } from "../../sdk/query-board.js"
 import type { Rows, Statement } from "./database-session.js";
 import type { Join, TableUse } from "./query-types.js";
 import { combinationsOf, tagsMax, type UsedTable } from "./result-tags.js";
-import { truncated } from "./sql-words.js";
+import { truncated } from "./sql-lexer.js";
 
 /** Builds SQL, and appends its parameters to `values`. Hits never call it. */
 type Sql = (values: string[]) => string;

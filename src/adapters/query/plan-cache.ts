@@ -7,7 +7,7 @@ import type { ReadQuery } from "./query-types.js";
 const plansMax = 1000;
 const charactersMax = 4000;
 
-type Entry = { readonly plan: Plan | string; readonly given: PlanContext };
+type Entry = { readonly plan: Plan | string; readonly context: PlanContext };
 
 export class PlanCache {
   readonly #kind: string;
@@ -19,30 +19,31 @@ export class PlanCache {
   }
 
   /** Returns the memoized result of {@link planOf}. */
-  get(query: ReadQuery, given: PlanContext): Plan | string {
-    const text = textOf(query, given);
-    if (text === undefined || text.length > charactersMax) return planOf(this.#kind, query, given);
-    if (given.board !== this.#board || this.#entries.size >= plansMax) this.#entries.clear();
-    this.#board = given.board;
+  get(query: ReadQuery, context: PlanContext): Plan | string {
+    const text = textOf(query, context);
+    if (text === undefined || text.length > charactersMax)
+      return planOf(this.#kind, query, context);
+    if (context.board !== this.#board || this.#entries.size >= plansMax) this.#entries.clear();
+    this.#board = context.board;
     const entry = this.#entries.get(text);
-    if (entry !== undefined && isSame(entry.given, given)) return entry.plan;
-    const plan = planOf(this.#kind, query, given);
-    this.#entries.set(text, { plan, given });
+    if (entry !== undefined && isSame(entry.context, context)) return entry.plan;
+    const plan = planOf(this.#kind, query, context);
+    this.#entries.set(text, { plan, context });
     return plan;
   }
 }
 
 function isSame(one: PlanContext, other: PlanContext): boolean {
   return (
-    one.facts === other.facts && one.analysis === other.analysis && one.options === other.options
+    one.state === other.state && one.analysis === other.analysis && one.options === other.options
   );
 }
 
-function textOf(query: ReadQuery, given: PlanContext): string | undefined {
+function textOf(query: ReadQuery, context: PlanContext): string | undefined {
   // Such a plan may refer to the caller's arguments, which can change later.
   if (query.reads !== undefined) return undefined;
   try {
-    return given.encode([query.parts, query.isUndecoded, given.scope, given.isScopeFixed]);
+    return context.encode([query.parts, query.isUndecoded, context.scope, context.isScopeFixed]);
   } catch {
     // The planner reports this error.
     return undefined;

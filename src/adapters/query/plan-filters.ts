@@ -113,7 +113,7 @@ export class PlanFilters {
     const inner = /^\((.*)\)$/s.exec(condition)?.[1] ?? "";
     const [all, any] = [split(inner, " AND "), split(inner, " OR ")];
     if (all.length > 1) return all.flatMap((one) => this.#restrictions(one));
-    if (any.length > 1) return any.map((one) => this.#restrictions(one)).reduce(either);
+    if (any.length > 1) return any.map((one) => this.#restrictions(one)).reduce(disjunction);
     const [left = "", right = "", ...others] = split(inner, " = ");
     return others.length > 0 ? [] : [...this.#equal(left, right), ...this.#equal(right, left)];
   }
@@ -169,7 +169,9 @@ export class PlanFilters {
 /** The conditions of a node, and the scans whose rows matter only if they satisfy them. */
 function conditionsOf(node: PlanNode): { targets: PlanNode[]; conditions: string[] } {
   const isScan = node["Relation Name"] !== undefined;
-  const targets = isScan ? [node] : below(node, filteredInputs[`${node["Join Type"]}`] ?? []);
+  const targets = isScan
+    ? [node]
+    : pushdownTargets(node, filteredInputs[`${node["Join Type"]}`] ?? []);
   const conditions = isScan
     ? [node.Filter]
     : [node["Join Filter"], node["Hash Cond"], node["Merge Cond"]];
@@ -185,16 +187,16 @@ function equalitiesIn(condition: string): string[][] {
 }
 
 /** The nodes in these inputs to which a condition of `node` could be pushed down. */
-function below(node: PlanNode, inputs: readonly string[]): PlanNode[] {
+function pushdownTargets(node: PlanNode, inputs: readonly string[]): PlanNode[] {
   return (node.Plans ?? [])
     .filter((child) => inputs.includes(`${child["Parent Relationship"]}`))
     .flatMap((child) =>
-      rowWise.test(child["Node Type"]) ? below(child, ["Outer", "Inner"]) : child,
+      rowWise.test(child["Node Type"]) ? pushdownTargets(child, ["Outer", "Inner"]) : child,
     );
 }
 
 /** A disjunction restricts the columns that both of its sides do. */
-function either(left: Restriction[], right: Restriction[]): Restriction[] {
+function disjunction(left: Restriction[], right: Restriction[]): Restriction[] {
   return left.flatMap(({ column, operands }) => {
     const { scan, name } = column;
     const other = right.find((one) => one.column.scan === scan && one.column.name === name);

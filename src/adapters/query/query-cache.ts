@@ -37,7 +37,7 @@ import {
   classify,
   endsWithCommit,
   truncated,
-} from "./sql-words.js";
+} from "./sql-lexer.js";
 import type { Analysis } from "./statement-analysis.js";
 import { type StatementRecord, statementRecords } from "./statement-stats.js";
 import type { TextMap } from "./text-map.js";
@@ -73,18 +73,18 @@ type Read<Result = unknown> = {
   readonly startedAt: number;
 };
 
-const chosen = new AsyncLocalStorage<QueryOptions>();
+const scopedOptions = new AsyncLocalStorage<QueryOptions>();
 
 /** Runs queries with additional options, merged with those of the enclosing scope. */
 export function withOptions<Result>(options: QueryOptions, run: () => Result): Result {
   writeWaitMsOf(options);
-  return chosen.run({ ...options, ...chosen.getStore() }, run);
+  return scopedOptions.run({ ...options, ...scopedOptions.getStore() }, run);
 }
 
 /** Returns a statement's possible writes. The option `tables` declares that a query only reads. */
 export function writesOf(sql: string): Write[] {
   const { isQuery, write } = classify(sql);
-  return write === undefined || (isQuery && chosen.getStore()?.tables) ? [] : [write];
+  return write === undefined || (isQuery && scopedOptions.getStore()?.tables) ? [] : [write];
 }
 
 /** @throws {CacheError} INVALID_ARGUMENT if the option is not a duration */
@@ -116,7 +116,7 @@ export class QueryCache {
     this.#writeWaitMs = writeWaitMsOf(options) ?? defaultWriteWaitMs;
     this.#plans = new PlanCache(parts.kind);
     this.#runSql = parts.runSql;
-    this.#source = new ItemSource(cache, { ...queriesSource, codec: asIs });
+    this.#source = new ItemSource(cache, { ...queriesSource, codec: identityCodec });
     this.#worker = new WorkerStatus(cache);
     this.#session = new DatabaseSession(parts.runSql, parts.decoders);
     this.#codec = new ResultCodec(parts.classes ?? []);
@@ -128,7 +128,7 @@ export class QueryCache {
 
   /** Returns a query's result from the cache, or from the database through `load`. */
   async read<Result>(query: ReadQuery, load: Load<Result>): Promise<Result> {
-    const own = chosen.getStore();
+    const own = scopedOptions.getStore();
     const options = own === undefined ? this.#options : { ...this.#options, ...own };
     const record = this.#records.get(query.statement ?? query.name);
     const read = { query, load, options, record, startedAt: performance.now() };
@@ -155,7 +155,7 @@ export class QueryCache {
    * @param held the connection that the caller holds meanwhile
    */
   committed(writes: readonly Write[], held?: RunSql): Promise<void> {
-    const waitMs = writeWaitMsOf(chosen.getStore()) ?? this.#writeWaitMs;
+    const waitMs = writeWaitMsOf(scopedOptions.getStore()) ?? this.#writeWaitMs;
     return this.#writes.committed(writes, waitMs, held);
   }
 
@@ -196,11 +196,11 @@ export class QueryCache {
 
   /** Invalidates the results that read these tables, or have these tags. */
   async invalidate(tables: readonly TableUse[], tags: readonly string[]): Promise<void> {
-    const facts = await this.#session.get();
-    if (typeof facts === "string") return;
-    await this.#worker.refresh(facts.database);
+    const state = await this.#session.get();
+    if (typeof state === "string") return;
+    await this.#worker.refresh(state.database);
     const { board } = this.#worker;
-    if (board) await this.#invalidateTags([...tags, ...allTagsOf(tables, facts, board)]);
+    if (board) await this.#invalidateTags([...tags, ...allTagsOf(tables, state, board)]);
   }
 
   /** Warns once per reason why queries bypass the cache. */
@@ -229,54 +229,54 @@ export class QueryCache {
   async #planOf(read: Read): Promise<Plan | string> {
     // Usually the session state is cached, so nothing is awaited.
     const session = this.#session.get();
-    const facts = session instanceof Promise ? await session : session;
-    if (typeof facts === "string") return this.warn(facts);
-    this.#writes.database = facts.database;
-    const refreshing = this.#worker.refresh(facts.database);
+    const state = session instanceof Promise ? await session : session;
+    if (typeof state === "string") return this.warn(state);
+    this.#writes.database = state.database;
+    const refreshing = this.#worker.refresh(state.database);
     if (refreshing !== undefined) await refreshing;
     if (this.#worker.board === undefined) {
       return this.warn("no origin worker tracks this database for query caching");
     }
     this.#items ??= await this.#source.items().catch(() => undefined);
     if (this.#items === undefined) return "the cache cannot be reached";
-    if (facts.isReplica) this.#worker.hint(standbyReadersKey(facts.database), read.startedAt);
+    if (state.isReplica) this.#worker.hint(standbyReadersKey(state.database), read.startedAt);
     const { schemaVersion } = this.#worker.board;
-    const pending = this.#analysisOf(read.query, facts, this.#worker.board);
+    const pending = this.#analysisOf(read.query, state, this.#worker.board);
     const analysis = pending instanceof Promise ? await pending : pending;
     if (analysis === busyReason || analysis === behindReason) return analysis;
     if (typeof analysis === "string") return this.warn(analysis);
-    if (pending instanceof Promise) await this.#worker.refresh(facts.database);
+    if (pending instanceof Promise) await this.#worker.refresh(state.database);
     // The heartbeat is valid only for the latest `QueryBoard`.
     const { board } = this.#worker;
     if (board?.schemaVersion !== schemaVersion) return this.#planOf(read);
-    return this.#usablePlan(read, { facts, board, analysis });
+    return this.#usablePlan(read, { state, board, analysis });
   }
 
   #analysisOf(
     query: ReadQuery,
-    facts: SessionState,
+    state: SessionState,
     board: QueryBoard,
   ): ReturnType<AnalysisCache["get"]> {
     if (query.reads !== undefined) return noSql;
-    if (this.#analyses !== undefined) return this.#analyses.get(query.name, facts, board);
+    if (this.#analyses !== undefined) return this.#analyses.get(query.name, state, board);
     return { ...noSql, calls: classify(query.name).unknownCalls, gap: "it is raw SQL" };
   }
 
   #usablePlan(
     { query, options, record, startedAt }: Read,
-    { facts, board, analysis }: Pick<PlanContext, "facts" | "board" | "analysis">,
+    { state, board, analysis }: Pick<PlanContext, "state" | "board" | "analysis">,
   ): Plan | string {
     const scope = typeof options.scope === "function" ? options.scope() : options.scope;
     const isScopeFixed = scope !== undefined && scope === this.#options.scope;
     const encode = (parts: unknown) => this.#codec.keyOf(parts);
-    const given = { facts, board, analysis, options, scope, isScopeFixed, encode };
-    const plan = this.#plans.get(query, given);
+    const context = { state, board, analysis, options, scope, isScopeFixed, encode };
+    const plan = this.#plans.get(query, context);
     if (typeof plan === "string") return this.warn(plan);
     for (const table of plan.tables)
-      this.#worker.hint(readersKey(facts.database, table), startedAt);
+      this.#worker.hint(readersKey(state.database, table), startedAt);
     if (plan.paused !== undefined) return `${plan.paused} ${pausedReason}`;
     record.stats.invalidatedBy = plan.invalidatedBy;
-    const isAhead = hasUnconfirmedWrite(facts.database, plan.tables);
+    const isAhead = hasUnconfirmedWrite(state.database, plan.tables);
     return isAhead ? "this process just wrote to a table that it reads" : plan;
   }
 
@@ -379,15 +379,15 @@ export class QueryCache {
     const explain = options.explain ?? this.#options.explain;
     if (explain === undefined) return;
     const durationMs = performance.now() - startedAt;
-    const why = reason ?? tags.join(", ");
+    const detail = reason ?? tags.join(", ");
     const explanation = { query: name, outcome, reason, tags, durationMs };
-    explain(`${outcome} ${durationMs.toFixed(2)} ms  ${name}  (${why})`, explanation);
+    explain(`${outcome} ${durationMs.toFixed(2)} ms  ${name}  (${detail})`, explanation);
   }
 }
 
 const unreachable = "the database is unreachable";
 
-const asIs = {
+const identityCodec = {
   encode: (value: Uint8Array) => value,
   decode: (value: Uint8Array) => value,
 };

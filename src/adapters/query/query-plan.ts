@@ -12,7 +12,7 @@ import type { SessionState } from "./database-session.js";
 import { ParentLookup } from "./parent-lookup.js";
 import type { QueryOptions, ReadQuery, TableUse } from "./query-types.js";
 import { dependenciesOf, tagsMax, type UsedTable } from "./result-tags.js";
-import { firstVolatile, isRelativeTime, truncated } from "./sql-words.js";
+import { firstVolatile, isRelativeTime, truncated } from "./sql-lexer.js";
 import { type Analysis, readsOf } from "./statement-analysis.js";
 
 export type Plan = {
@@ -31,7 +31,7 @@ export type Plan = {
 };
 
 export type PlanContext = {
-  readonly facts: SessionState;
+  readonly state: SessionState;
   readonly board: QueryBoard;
   readonly analysis: Analysis;
   readonly options: Omit<QueryOptions, "scope">;
@@ -42,12 +42,12 @@ export type PlanContext = {
   readonly encode: (parts: unknown) => string;
 };
 
-export function planOf(kind: string, query: ReadQuery, given: PlanContext): Plan | string {
-  const { facts, options, scope, analysis, encode } = given;
+export function planOf(kind: string, query: ReadQuery, context: PlanContext): Plan | string {
+  const { state, options, scope, analysis, encode } = context;
   const { reads = [], values = [] } = query;
-  const sources = new Sources(given);
+  const sources = new Sources(context);
   const uses = [...reads, ...readsOf(analysis, values), ...(options.tables ?? []).map(useOf)];
-  const blocker = blockerOf(values, given) ?? sources.addAll(uses);
+  const blocker = blockerOf(values, context) ?? sources.addAll(uses);
   if (blocker !== undefined) return blocker;
   const { used, paused, versions } = sources;
   const tables = [...new Set([...used.map(({ name }) => name), ...paused])];
@@ -55,7 +55,7 @@ export function planOf(kind: string, query: ReadQuery, given: PlanContext): Plan
   if (tables.length === 0 && options.tables === undefined) return "it reads no table";
   const { ttl, grace, tags: named = [] } = options;
   const tagged = (all: readonly UsedTable[]) => {
-    const dependencies = dependenciesOf(facts.database, all, tagsMax - named.length);
+    const dependencies = dependenciesOf(state.database, all, tagsMax - named.length);
     const tags = [...new Set([...dependencies.flatMap((one) => one.tags), ...named])];
     return { dependencies, tags };
   };
@@ -67,21 +67,21 @@ export function planOf(kind: string, query: ReadQuery, given: PlanContext): Plan
   const { dependencies, tags } = tagged(parents?.withKeys(() => []) ?? used);
   if (tags.length > tagsMax) return `its result has ${tags.length} tags; the limit is ${tagsMax}`;
   // Drivers send a date in the process's time zone.
-  const decoding = query.isUndecoded && !hasDate(values) ? undefined : facts.decoding;
+  const decoding = query.isUndecoded && !hasDate(values) ? undefined : state.decoding;
   let text: string;
   try {
     // A caller must not get a result that another one has stored for longer, or with other tags.
-    text = encode([kind, facts.text, decoding, scope, versions, query.parts, ttl, grace, tags]);
+    text = encode([kind, state.text, decoding, scope, versions, query.parts, ttl, grace, tags]);
   } catch (error) {
     return `its parameters cannot be serialized: ${(error as Error).message}`;
   }
   return {
-    database: facts.database,
+    database: state.database,
     key: `${tables[0] ?? "none"} ${hash("sha256", text, "base64url")}`,
     tags,
     tables,
     paused: paused[0],
-    standbyEpoch: facts.isReplica ? given.board.epoch : undefined,
+    standbyEpoch: state.isReplica ? context.board.epoch : undefined,
     parents,
     invalidatedBy: dependencies.map(({ description }) => description),
   };
@@ -90,21 +90,21 @@ export function planOf(kind: string, query: ReadQuery, given: PlanContext): Plan
 /** A set of tags of which every result from these tables has at least one. */
 export function allTagsOf(
   uses: readonly TableUse[],
-  facts: SessionState,
+  state: SessionState,
   board: QueryBoard,
 ): readonly string[] {
-  const names = uses.flatMap((use) => nameOf(use, facts, board) ?? []);
-  return names.flatMap((name) => tableWideTags(facts.database, name));
+  const names = uses.flatMap((use) => nameOf(use, state, board) ?? []);
+  return names.flatMap((name) => tableWideTags(state.database, name));
 }
 
 /** Why a query cannot be cached, whatever its tables are. */
-function blockerOf(values: readonly unknown[], given: PlanContext): string | undefined {
-  const { facts, board, analysis, options, scope } = given;
+function blockerOf(values: readonly unknown[], context: PlanContext): string | undefined {
+  const { state, board, analysis, options, scope } = context;
   // An older worker has no watermark, and invalidates again for the replicas that it lists.
-  if (facts.isReplica && board.epoch === undefined && !board.hasReplicas) {
+  if (state.isReplica && board.epoch === undefined && !board.hasReplicas) {
     return "it runs on a database replica, but the origin worker's configuration lists none";
   }
-  if (!facts.isReplica && board.followsStandby) {
+  if (!state.isReplica && board.followsStandby) {
     return "it runs on the primary database, but the origin worker follows a standby";
   }
   const relativeTime = values.flat().find(isRelativeTime);
@@ -120,8 +120,8 @@ function blockerInCalls(
   scope: string | undefined,
   caller: string,
 ): string | undefined {
-  const changing = firstVolatile(calls);
-  if (changing !== undefined) return `${caller} calls ${changing}`;
+  const volatile = firstVolatile(calls);
+  if (volatile !== undefined) return `${caller} calls ${volatile}`;
   if (scope !== undefined || !calls.includes("current_setting")) return undefined;
   return `${caller} reads a session setting; set the option scope, for example to the tenant`;
 }
@@ -131,13 +131,13 @@ class Sources {
   readonly used: UsedTable[] = [];
   readonly paused: string[] = [];
   readonly versions: string[];
-  readonly #given: PlanContext;
+  readonly #context: PlanContext;
   /** Policies may refer to each other's tables. */
   readonly #expanded = new Set<string>();
 
-  constructor(given: PlanContext) {
-    const { analysis, board } = given;
-    this.#given = given;
+  constructor(context: PlanContext) {
+    const { analysis, board } = context;
+    this.#context = context;
     this.versions = analysis.views.map((name) => `${name} ${board.views[name]?.version}`);
   }
 
@@ -152,8 +152,8 @@ class Sources {
 
   /** The table, if a separate statement sees the same rows of it as the query does. */
   readable(use: TableUse): UsedTable | undefined {
-    const { facts, board, analysis } = this.#given;
-    const name = nameOf(use, facts, board) ?? "";
+    const { state, board, analysis } = this.#context;
+    const name = nameOf(use, state, board) ?? "";
     const table = board.tables[name];
     // A view reads with its owner's privileges.
     if (typeof table !== "object" || analysis.views.length > 0) return undefined;
@@ -161,8 +161,8 @@ class Sources {
   }
 
   #add(use: TableUse): string | undefined {
-    const { facts, board, options, scope } = this.#given;
-    const name = nameOf(use, facts, board);
+    const { state, board, options, scope } = this.#context;
+    const name = nameOf(use, state, board);
     const table = name === undefined ? undefined : board.tables[name];
     if (name === undefined || table === undefined) {
       return use.isOptional ? undefined : `no origin worker tracks the table ${use.table}`;
@@ -180,7 +180,7 @@ class Sources {
   }
 
   #addTable({ name, table, only, joins }: UsedTable): string | undefined {
-    const { options, scope } = this.#given;
+    const { options, scope } = this.#context;
     const { guards, calls = [] } = table;
     const isOpen = guards === undefined || this.#isExempt(table);
     this.versions.push(`${name} ${table.version}`);
@@ -201,9 +201,9 @@ class Sources {
 
   /** Whether the table's policies do not apply. Views and functions may run as another role. */
   #isExempt({ exemptOwner }: TrackedTable): boolean {
-    const { facts, analysis, options, isScopeFixed } = this.#given;
+    const { state, analysis, options, isScopeFixed } = this.#context;
     if (!isScopeFixed || analysis.views.length > 0 || options.tables !== undefined) return false;
-    return facts.bypassesRowSecurity || facts.role === exemptOwner;
+    return state.bypassesRowSecurity || state.role === exemptOwner;
   }
 
   #expand(name: string, sources: readonly string[]): string | undefined {
@@ -222,8 +222,8 @@ function useOf(name: string): TableUse {
   return dot < 0 ? { table: name } : { schema: name.slice(0, dot), table: name.slice(dot + 1) };
 }
 
-function nameOf(use: TableUse, facts: SessionState, board: QueryBoard): string | undefined {
-  const schemas = use.schema === undefined ? facts.schemas : [use.schema];
+function nameOf(use: TableUse, state: SessionState, board: QueryBoard): string | undefined {
+  const schemas = use.schema === undefined ? state.schemas : [use.schema];
   const names = schemas.map((schema) => tableName(schema, truncated(use.table)));
   return names.find((name) => Object.hasOwn(board.tables, name));
 }

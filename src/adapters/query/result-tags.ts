@@ -38,28 +38,28 @@ export function dependenciesOf(
   budget: number,
 ): Dependency[] {
   let narrow: Dependency[] = [];
-  const whole = new Set<string>();
+  const fullTables = new Set<string>();
   for (const one of used) {
     const dependency = byPrimaryKey(database, one) ?? byColumn(database, one);
-    if (dependency === undefined) whole.add(one.name);
+    if (dependency === undefined) fullTables.add(one.name);
     else narrow.push(dependency);
   }
   narrow.sort((one, other) => other.tags.length - one.tags.length);
   for (;;) {
-    narrow = narrow.filter(({ table }) => !whole.has(table));
-    const count = whole.size + new Set(narrow.flatMap(({ tags }) => tags)).size;
+    narrow = narrow.filter(({ table }) => !fullTables.has(table));
+    const count = fullTables.size + new Set(narrow.flatMap(({ tags }) => tags)).size;
     if (count <= budget || narrow[0] === undefined) break;
-    whole.add(narrow[0].table);
+    fullTables.add(narrow[0].table);
   }
   const anyRow = (table: string): Dependency => {
     return { table, tags: [tableTag(database, table)], description: `${table}: any row` };
   };
-  return [...narrow, ...[...whole].map(anyRow)];
+  return [...narrow, ...[...fullTables].map(anyRow)];
 }
 
 function byPrimaryKey(database: string, { name, table, only }: UsedTable): Dependency | undefined {
   const tags = combinationsOf(table.key, only)?.map((key) => rowTag(database, name, key));
-  return tags && ifShort(name, [...tags, wholeTag(database, name)], table.key);
+  return tags && ifTagsFit(name, [...tags, wholeTag(database, name)], table.key);
 }
 
 function byColumn(database: string, { name, table, only }: UsedTable): Dependency | undefined {
@@ -68,12 +68,12 @@ function byColumn(database: string, { name, table, only }: UsedTable): Dependenc
     if (values === undefined) continue;
     const all = columnTag(database, name, column[0]);
     const tags = values.map((value) => valueTag(all, value));
-    return ifShort(name, [...tags, all, wholeTag(database, name)], [column]);
+    return ifTagsFit(name, [...tags, all, wholeTag(database, name)], [column]);
   }
   return undefined;
 }
 
-function ifShort(
+function ifTagsFit(
   table: string,
   tags: readonly string[],
   columns: readonly KeyColumn[],

@@ -7,7 +7,7 @@ import { type Batch, firstUserOid, type RunSql } from "./database-session.js";
 import { type Explanation, explain } from "./explain-statement.js";
 import { type Filters, nodesOf, PlanFilters, type PlanNode } from "./plan-filters.js";
 import type { Join, TableUse } from "./query-types.js";
-import { callsIn, isSafeCall, namesIn, volatileReason } from "./sql-words.js";
+import { callsIn, isSafeCall, namesIn, volatileReason } from "./sql-lexer.js";
 
 type Scan = {
   readonly schema: string;

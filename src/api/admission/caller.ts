@@ -2,12 +2,12 @@
 
 import type { IncomingMessage } from "node:http";
 import { type AccessGuard, anonymous, type Caller } from "./guard.js";
-import { certificateOf, shownBy } from "./presented-credentials.js";
+import { certificateOf, credentialsFrom } from "./presented-credentials.js";
 
 /** @throws {CacheError} UNAUTHENTICATED when its credentials are missing or wrong */
 export function callerOfRequest({ headers, socket }: IncomingMessage, guard: AccessGuard): Caller {
   if (guard.isOpen) return anonymous;
   const address = socket.remoteAddress ?? "";
-  const shown = shownBy(address, headers.authorization, () => certificateOf(socket));
-  return guard.authenticate(shown);
+  const presented = credentialsFrom(address, headers.authorization, () => certificateOf(socket));
+  return guard.authenticate(presented);
 }

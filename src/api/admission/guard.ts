@@ -117,8 +117,8 @@ export class Guard {
     const { address, user, certificate } = credentials;
     // A token read from a file may end with a newline.
     const token = credentials.token?.trim();
-    const isBare = token === undefined && certificate === undefined;
-    if (demand === "nobody" || (demand === "willing" && isBare)) {
+    const isAnonymous = token === undefined && certificate === undefined;
+    if (demand === "nobody" || (demand === "willing" && isAnonymous)) {
       return anonymous;
     }
     const id = token === undefined ? undefined : tokenIdOf(token);
@@ -141,7 +141,7 @@ export class Guard {
     const caller = new Caller(this.#nameOf(presented), presented);
     const principal = this.#check(caller);
     if (principal instanceof CacheError)
-      throw this.#refused(address, presented.kind, principal.message, token);
+      throw this.#loginFailed(address, presented.kind, principal.message, token);
     if (id !== undefined) this.#accepted.add(id);
     return caller;
   }
@@ -286,7 +286,7 @@ export class Guard {
     return this.#owners.byToken;
   }
 
-  #refused(address: string, reason: string, message: string, token?: string): CacheError {
+  #loginFailed(address: string, reason: string, message: string, token?: string): CacheError {
     const { clock, logger, metrics } = this.#options;
     metrics.count("holdfast_logins_refused_total", 1, { reason });
     if (this.#failed.add(address, token && digestOf(token).toString("hex"), clock.now()))
@@ -301,9 +301,9 @@ function principalOf({ name, grants }: User): Principal {
 
 /** Compares the hashes in constant time. */
 function isTokenOf({ hash }: AccessToken, token: string): boolean {
-  const given = digestOf(token);
+  const digest = digestOf(token);
   const stored = Buffer.from(hash, "hex");
-  return stored.length === given.length && timingSafeEqual(stored, given);
+  return stored.length === digest.length && timingSafeEqual(stored, digest);
 }
 
 /** @param seconds since 1970 */

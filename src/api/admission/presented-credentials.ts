@@ -17,7 +17,7 @@ const bearer = /^bearer +(\S+) *$/i;
  * Extracts a request's credentials.
  * @param certificate called only if there is no token, since reading a certificate is slow
  */
-export function shownBy(
+export function credentialsFrom(
   address: string,
   authorization: string | undefined,
   certificate: () => CertifiedName | undefined,
@@ -28,10 +28,13 @@ export function shownBy(
 }
 
 export function nameOnCertificate(
-  shown: PresentedCertificate | undefined,
+  certificate: PresentedCertificate | undefined,
 ): CertifiedName | undefined {
-  if (shown === undefined) return undefined;
-  return certifiedNameOf(shown.subjectaltname ?? "", Date.parse(shown.valid_from) / 1000);
+  if (certificate === undefined) return undefined;
+  return certifiedNameOf(
+    certificate.subjectaltname ?? "",
+    Date.parse(certificate.valid_from) / 1000,
+  );
 }
 
 /** The subject of a connection's certificate, if the cluster's authority signed it. */

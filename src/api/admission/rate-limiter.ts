@@ -80,7 +80,7 @@ export class RateLimiters {
     if (rateLimiter === undefined) return undefined;
     this.#callers.delete(name);
     this.#callers.set(name, rateLimiter);
-    forgetOldest(this.#callers);
+    evictOldest(this.#callers);
     return rateLimiter;
   }
 
@@ -88,7 +88,7 @@ export class RateLimiters {
     const bucket = this.#users.get(user) ?? this.#bucket(perSecond);
     this.#users.delete(user);
     this.#users.set(user, bucket);
-    forgetOldest(this.#users);
+    evictOldest(this.#users);
     return bucket;
   }
 
@@ -100,7 +100,7 @@ export class RateLimiters {
   }
 }
 
-function forgetOldest(map: Map<string, unknown>): void {
+function evictOldest(map: Map<string, unknown>): void {
   if (map.size <= limits.boundedCallersMax) return;
   for (const oldest of map.keys()) {
     map.delete(oldest);

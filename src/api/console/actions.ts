@@ -56,7 +56,7 @@ export function actionOf(fields: Fields): Action {
     if (typeof value === "string" && value.length <= 256) return value;
     throw invalid(`${name} must be a string of at most 256 characters`);
   };
-  const whole = (name: string): number => {
+  const integer = (name: string): number => {
     const value = fields[name];
     if (typeof value === "number" && Number.isSafeInteger(value) && value >= 0) return value;
     throw invalid(`${name} must be a non-negative integer`);
@@ -66,19 +66,19 @@ export function actionOf(fields: Fields): Action {
   const kind = text("kind");
   switch (kind) {
     case "fail-over":
-      return { requestId, kind, shard: whole("shard"), to: text("to") };
+      return { requestId, kind, shard: integer("shard"), to: text("to") };
     case "drain":
     case "undrain":
       return { requestId, kind, node: text("node") };
     case "move-memory":
-      return { requestId, kind, from: text("from"), to: text("to"), bytes: whole("bytes") };
+      return { requestId, kind, from: text("from"), to: text("to"), bytes: integer("bytes") };
     case "delete-key":
     case "invalidate-key":
     case "invalidate-tag":
       return { requestId, kind, namespace: text("namespace"), target: targetOf(fields) };
     case "set-policy": {
       const isTrial = fields["isTrial"] === true;
-      const named = { namespace: text("namespace"), version: whole("version") };
+      const named = { namespace: text("namespace"), version: integer("version") };
       return { requestId, kind, ...named, config: textsOf(fields["config"]), isTrial };
     }
     default:

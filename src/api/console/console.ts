@@ -6,7 +6,7 @@ import { utf8 } from "../../base/bytes.js";
 import type { Permission } from "../../model/access.js";
 import { CacheError } from "../../model/cache-error.js";
 import { limits } from "../../model/limits.js";
-import { readBy, seenBy } from "../../model/statistics/memory-report.js";
+import { redactedReport, visibleReport } from "../../model/statistics/memory-report.js";
 import { callerOfRequest } from "../admission/caller.js";
 import type { AccessGuard } from "../admission/guard.js";
 import { asCacheError } from "../grpc/error-status.js";
@@ -59,12 +59,12 @@ export class Console {
   /** Handles a request for one of {@link consoleRoutes}. */
   async answer(request: IncomingMessage, response: ServerResponse, path: string): Promise<void> {
     const { headers, socket, method } = request;
-    const visit: SiteRequest = { headers, ...connectionOf(socket), nodes: this.#source.nodes() };
+    const site: SiteRequest = { headers, ...connectionOf(socket), nodes: this.#source.nodes() };
     if (pagePaths.includes(path)) {
-      sendFile(request, response, path, visit);
+      sendFile(request, response, path, site);
       return;
     }
-    const refusal = crossSiteProblem(visit, method === "POST");
+    const refusal = crossSiteProblem(site, method === "POST");
     if (refusal !== undefined) {
       refuse(response, new CacheError("PERMISSION_DENIED", refusal));
       return;
@@ -133,7 +133,12 @@ export class Console {
     if (namespace !== "" && !isAllowed) throw notReader(viewer);
     this.#source.memory({ namespace, prefix }, (report) => {
       if (report instanceof CacheError) refuse(response, report);
-      else send(response, 200, memoryView(readBy(seenBy(report, viewer.sees), viewer.reads)));
+      else
+        send(
+          response,
+          200,
+          memoryView(redactedReport(visibleReport(report, viewer.sees), viewer.reads)),
+        );
     });
   }
 

@@ -15,11 +15,11 @@ const files: Readonly<Record<string, readonly [name: string, type: string]>> = {
 export const pagePaths: readonly string[] = Object.keys(files);
 
 const folder = new URL("dist/console/", import.meta.resolve("holdfast/package.json"));
-const read = new Map<string, PageFile>();
+const fileCache = new Map<string, PageFile>();
 
 /** The file at a path, or undefined when there is none. It is read once. */
 export function pageFile(path: string): PageFile | undefined {
-  const cached = read.get(path);
+  const cached = fileCache.get(path);
   if (cached !== undefined || !Object.hasOwn(files, path)) return cached;
   const [name = "", type = ""] = files[path] ?? [];
   let content: Buffer;
@@ -30,6 +30,6 @@ export function pageFile(path: string): PageFile | undefined {
   }
   const tag = `"${createHash("sha256").update(content).digest("base64url").slice(0, 22)}"`;
   const file = { type, content, tag };
-  read.set(path, file);
+  fileCache.set(path, file);
   return file;
 }

@@ -16,7 +16,7 @@ const ipAddress = /^(?:\d{1,3}(?:\.\d{1,3}){3}|\[[0-9a-f:.]+\])$/i;
  * network can still spoof them, so they are trusted only where it could connect directly.
  */
 const privateName = /^[^.]+$|\.(?:svc|local|internal|localdomain|lan|home\.arpa|test)$/;
-const thisMachine = /^(?:localhost|127(?:\.\d{1,3}){3}|\[::1\])$/;
+const loopback = /^(?:localhost|127(?:\.\d{1,3}){3}|\[::1\])$/;
 
 /** The maximum nodes that a page may reconnect to. Each lengthens the CSP header. */
 const originsMax = 64;
@@ -24,9 +24,9 @@ const originsMax = 64;
 /** The browser URL of a node's console; empty if it has none. */
 export function consoleUrl({ address, httpAddress }: NodeAddresses, isSecure: boolean): string {
   if (httpAddress === "") return "";
-  const [host, port] = partsOf(httpAddress);
-  const reached = anyAddress.test(host) ? partsOf(address)[0] : host;
-  return `${isSecure ? "https" : "http"}://${reached}:${port}`;
+  const [host, port] = splitHostPort(httpAddress);
+  const target = anyAddress.test(host) ? splitHostPort(address)[0] : host;
+  return `${isSecure ? "https" : "http"}://${target}:${port}`;
 }
 
 export type SiteRequest = {
@@ -68,11 +68,11 @@ export function crossSiteProblem(
  * unregistrable names and the nodes' configured names are therefore accepted.
  */
 function isOwnHost(host: string, { nodes, isLocal }: SiteRequest): boolean {
-  const [name] = partsOf(host.toLowerCase());
+  const [name] = splitHostPort(host.toLowerCase());
   if (ipAddress.test(name) || name === "localhost" || name.endsWith(".localhost")) return true;
   if (!isLocal && privateName.test(name)) return true;
   return nodes.some((node) =>
-    [node.address, node.httpAddress].some((one) => partsOf(one)[0].toLowerCase() === name),
+    [node.address, node.httpAddress].some((one) => splitHostPort(one)[0].toLowerCase() === name),
   );
 }
 
@@ -82,19 +82,19 @@ function isOwnOrigin(origin: string, { headers, isSecure, nodes }: SiteRequest):
   // A reverse proxy changes the host or scheme. Pages cannot set this header, and browsers send it
   // only to HTTPS and localhost, which DNS rebinding cannot impersonate.
   if (headers["sec-fetch-site"] === "same-origin") return true;
-  const wanted = plain(origin);
-  return nodes.some((node) => plain(consoleUrl(node, isSecure)) === wanted);
+  const expected = normalize(origin);
+  return nodes.some((node) => normalize(consoleUrl(node, isSecure)) === expected);
 }
 
 /** Treats all names of this machine as equal, since users may type any of them. */
-function plain(origin: string): string {
+function normalize(origin: string): string {
   const [scheme = "", rest = ""] = origin.toLowerCase().split("://");
-  const [host, port] = partsOf(rest);
-  return `${scheme}://${thisMachine.test(host) ? "localhost" : host}:${port}`;
+  const [host, port] = splitHostPort(rest);
+  return `${scheme}://${loopback.test(host) ? "localhost" : host}:${port}`;
 }
 
 /** Host and port. Without a port, the port is empty. */
-function partsOf(address: string): [host: string, port: string] {
+function splitHostPort(address: string): [host: string, port: string] {
   const parts = /^(\[[^\]]*\]|[^:]*)(?::(\d*))?$/.exec(address);
   return [parts?.[1] ?? "", parts?.[2] ?? ""];
 }
@@ -105,13 +105,13 @@ export function pageHeaders(
   isSecure: boolean,
 ): Record<string, string> {
   const urls = nodes.map((node) => consoleUrl(node, isSecure)).filter((url) => url !== "");
-  const reached = ["'self'", ...new Set(urls.slice(0, originsMax))].join(" ");
+  const target = ["'self'", ...new Set(urls.slice(0, originsMax))].join(" ");
   const policy = [
     "default-src 'none'",
     "script-src 'self'",
     "style-src 'self'",
     "img-src 'self' data:",
-    `connect-src ${reached}`,
+    `connect-src ${target}`,
     "base-uri 'none'",
     "form-action 'none'",
     "frame-ancestors 'none'",

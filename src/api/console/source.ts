@@ -166,12 +166,12 @@ export class NodeConsole implements ConsoleSource {
 }
 
 /** Memoizes a view until one of the keys changes. */
-function memoize<From, View>(make: (from: From) => View) {
+function memoize<From, View>(build: (from: From) => View) {
   let keys: readonly unknown[] = [];
   let view: View | undefined;
-  return (now: readonly unknown[], from: From): View => {
-    if (view === undefined || now.some((key, at) => key !== keys[at])) view = make(from);
-    keys = now;
+  return (current: readonly unknown[], from: From): View => {
+    if (view === undefined || current.some((key, at) => key !== keys[at])) view = build(from);
+    keys = current;
     return view;
   };
 }

@@ -89,9 +89,9 @@ export function shardViews({ state, serving }: StatusReport): ShardView[] {
 export function trafficView(
   { traffic }: Pick<WatchedState, "traffic">,
   { revision, wall }: { readonly revision: number; readonly wall: number },
-  isSeen: (namespace: string) => boolean,
+  isVisible: (namespace: string) => boolean,
 ): TrafficView {
-  const slots = traffic.since(revision, isSeen).map(({ at, all, rows }) => ({
+  const slots = traffic.since(revision, isVisible).map(({ at, all, rows }) => ({
     at,
     rows: [rowOf("", all), ...[...rows].map(([name, point]) => rowOf(name, point))],
   }));
@@ -100,13 +100,13 @@ export function trafficView(
 
 function rowOf(namespace: string, point: TrafficPoint): TrafficRow {
   const { requests, failures, p50, p99, hits, misses, items, bytes } = point;
-  const times = [brief(p50), brief(p99)] as const;
+  const times = [rounded(p50), rounded(p99)] as const;
   const row = [namespace, requests, failures, ...times, hits, misses, items, bytes] as const;
   return failures > 0 ? [...row, point.failureCode] : row;
 }
 
 /** Rounds to three significant digits, which suffices for a chart. */
-function brief(value: number | null): number | null {
+function rounded(value: number | null): number | null {
   return value === null ? null : Number(value.toPrecision(3));
 }
 
@@ -227,11 +227,14 @@ export function keyText(key: Uint8Array): string {
 
 /** Truncated UTF-8 text, or hexadecimal digits if the bytes are not text. */
 export function displayText(bytes: Uint8Array, bytesMax: number): string {
-  const isCut = bytes.length > bytesMax;
+  const isTruncated = bytes.length > bytesMax;
   try {
     // In streaming mode, a character split by truncation is not an error.
     const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
-    return decoder.decode(bytes.subarray(0, bytesMax), { stream: isCut }) + (isCut ? "…" : "");
+    return (
+      decoder.decode(bytes.subarray(0, bytesMax), { stream: isTruncated }) +
+      (isTruncated ? "…" : "")
+    );
   } catch {
     const head = Buffer.from(bytes.subarray(0, bytesMax / 2));
     return `0x${head.toString("hex")}${head.length < bytes.length ? "…" : ""}`;

@@ -3,19 +3,23 @@
 
 import type { Action, NamespaceView, Permission } from "../../model/access.js";
 import { CacheError } from "../../model/cache-error.js";
-import { type MemoryReport, readBy, seenBy } from "../../model/statistics/memory-report.js";
+import {
+  type MemoryReport,
+  redactedReport,
+  visibleReport,
+} from "../../model/statistics/memory-report.js";
 
 /** The access that a caller needs for one request. */
-type Need = { readonly action: Action; readonly namespace?: string };
+type Requirement = { readonly action: Action; readonly namespace?: string };
 
 export type AccessRule = Permission & {
   /**
    * The access that a request requires, if it depends on its fields. `each part`: the handler of a
    * stream or batch checks its messages or items. Default: the declared action, on the cluster.
    */
-  readonly needs?: ((request: never) => Need) | "each part";
+  readonly needs?: ((request: never) => Requirement) | "each part";
   /** Filters out the namespaces that the caller may not see. */
-  readonly hides?: (response: never, seen: NamespaceView) => unknown;
+  readonly hides?: (response: never, visible: NamespaceView) => unknown;
   /** Filters responses that reveal items, which require read permission. */
   readonly hidesItems?: (response: never, read: NamespaceView) => unknown;
 };
@@ -53,12 +57,12 @@ const list: AccessRule = {
   needs: ({ name = "" }: Partial<Named>) => {
     return name === "" ? { action: "see" } : { action: "see", namespace: name };
   },
-  hides: (response: Lists, seen) => {
+  hides: (response: Lists, visible) => {
     const { namespaces, stats } = response;
     return {
       ...response,
-      ...(namespaces && { namespaces: namespaces.filter(({ name }) => seen.has(name)) }),
-      ...(stats && { stats: stats.filter(({ namespace }) => seen.has(namespace)) }),
+      ...(namespaces && { namespaces: namespaces.filter(({ name }) => visible.has(name)) }),
+      ...(stats && { stats: stats.filter(({ namespace }) => visible.has(namespace)) }),
     };
   },
 };
@@ -90,8 +94,8 @@ const invalidations: Readonly<Record<string, AccessRule>> = {
   LinkHeartbeat: parts("write"),
   Trace: {
     ...cluster("see"),
-    hides: (response: Namespaced, seen) => {
-      if (seen.has(response.namespace)) return response;
+    hides: (response: Namespaced, visible) => {
+      if (visible.has(response.namespace)) return response;
       throw new CacheError(
         "NOT_FOUND",
         "invalidation receipt not found in the namespaces that this user may see",
@@ -144,8 +148,8 @@ const admin: Readonly<Record<string, AccessRule>> = {
       if (name === "") return { action: "see" };
       return { action: prefix.length > 0 ? "read" : "see", namespace: name };
     },
-    hides: (report: MemoryReport, seen) => seenBy(report, (name) => seen.has(name)),
-    hidesItems: (report: MemoryReport, read) => readBy(report, (name) => read.has(name)),
+    hides: (report: MemoryReport, visible) => visibleReport(report, (name) => visible.has(name)),
+    hidesItems: (report: MemoryReport, read) => redactedReport(report, (name) => read.has(name)),
   },
   CreateNamespace: settings("operate"),
   SetNamespace: settings("operate"),
@@ -193,14 +197,14 @@ const services: Readonly<Record<string, Readonly<Record<string, AccessRule>>>> =
     SettleFailed: item("write"),
     ListWorkers: {
       ...cluster("see"),
-      hides: ({ workers }: { readonly workers: readonly Worker[] }, seen) => ({
+      hides: ({ workers }: { readonly workers: readonly Worker[] }, visible) => ({
         workers: workers.map((worker) => ({
           ...worker,
-          loadsFor: worker.loadsFor.filter((name) => seen.has(name)),
-          writesFor: worker.writesFor.filter((name) => seen.has(name)),
-          flushesFor: worker.flushesFor.filter((name) => seen.has(name)),
+          loadsFor: worker.loadsFor.filter((name) => visible.has(name)),
+          writesFor: worker.writesFor.filter((name) => visible.has(name)),
+          flushesFor: worker.flushesFor.filter((name) => visible.has(name)),
           relaysFor: Object.fromEntries(
-            Object.entries(worker.relaysFor).filter(([name]) => seen.has(name)),
+            Object.entries(worker.relaysFor).filter(([name]) => visible.has(name)),
           ),
         })),
       }),

@@ -14,8 +14,8 @@ export type ApiService = {
 };
 
 type Method = ApiService["definition"][string];
-type Handler = (call: object, send: (error: Refusal | null, response?: unknown) => void) => void;
-type Refusal = { readonly metadata: { get(name: string): readonly (string | Buffer)[] } };
+type Handler = (call: object, send: (error: CallError | null, response?: unknown) => void) => void;
+type CallError = { readonly metadata: { get(name: string): readonly (string | Buffer)[] } };
 
 const defaultHeaders = { "cache-control": "no-store", "x-content-type-options": "nosniff" };
 
@@ -49,7 +49,7 @@ export class ApiCalls {
         const type = { "content-type": "application/proto", "content-length": bytes.length };
         response.writeHead(200, { ...defaultHeaders, ...type });
         response.end(bytes);
-      } else refuseCall(response, error);
+      } else sendError(response, error);
     });
   }
 }
@@ -63,7 +63,7 @@ function callOf(
 ): object {
   const ms = Number(headers["x-timeout-ms"]);
   const deadline = ms > 0 ? Date.now() + ms : Number.POSITIVE_INFINITY;
-  const isProven = socket instanceof TLSSocket && socket.authorized;
+  const isVerified = socket instanceof TLSSocket && socket.authorized;
   return {
     request: message,
     metadata: {
@@ -72,14 +72,14 @@ function callOf(
     getPath: () => path,
     getPeer: () => `${socket.remoteAddress}:${socket.remotePort}`,
     getDeadline: () => deadline,
-    getAuthContext: () => (isProven ? { sslPeerCertificate: socket.getPeerCertificate() } : {}),
+    getAuthContext: () => (isVerified ? { sslPeerCertificate: socket.getPeerCertificate() } : {}),
     get cancelled() {
       return response.destroyed;
     },
   };
 }
 
-function refuseCall(response: ServerResponse, { metadata }: Refusal): void {
+function sendError(response: ServerResponse, { metadata }: CallError): void {
   const [bytes] = metadata.get("holdfast-error-bin");
   const error = cache.v1.Error.decode(bytes as Buffer);
   const { code, message, retryable, retryAfterMs } = error;

@@ -73,7 +73,7 @@ export function cacheHandlers(
   backend: CacheBackend,
 ): UntypedServiceImplementation {
   const leases = new HeldLeases({
-    giveBack: (lease) => releaseLease(backend.cache, context.clock, lease),
+    releaseLease: (lease) => releaseLease(backend.cache, context.clock, lease),
   });
   const connections = new ReadYourWritesTable();
   const operation = operationsOf(context, backend, { leases, connections });
@@ -192,8 +192,8 @@ function scanHandler(
       inRange("cursor", cursor, 0, 2 * cursorEnd - 1);
       inRange("count", count, 0, limits.scanKeysMax);
       const namespace = namespaceName(request.namespace);
-      const what = { namespace, cursor, prefix, pattern, headBytes: 0 };
-      backend.keys.scan({ ...what, count: count || scanKeys }, deadline, (response) => {
+      const query = { namespace, cursor, prefix, pattern, headBytes: 0 };
+      backend.keys.scan({ ...query, count: count || scanKeys }, deadline, (response) => {
         if (response instanceof CacheError) reply.fail(response);
         else reply.ok({ keys: response.entries.map(({ key }) => key), cursor: response.cursor });
       });
@@ -225,11 +225,11 @@ function runBatch(
   inRange("the number of items", items.length, 1, limits.batchItemsMax);
   const results: cache.v1.BatchResult.$Properties[] = new Array(items.length);
   const done: { readonly request: DataRequest; readonly executed: Executed }[] = [];
-  let open = items.length;
+  let remaining = items.length;
   let bytes = 0;
   const put = (at: number, result: cache.v1.BatchResult.$Properties): void => {
     results[at] = result;
-    if (--open > 0) return;
+    if (--remaining > 0) return;
     if (reply.isWanted()) reply.ok({ results, mapVersion: backend.map().mapVersion });
     else for (const { request: one, executed } of done) backend.leases.onUndelivered(one, executed);
   };

@@ -12,9 +12,9 @@ import type { NamespaceView } from "../../model/access.js";
 import type { CertifiedNode } from "../../model/certified-name.js";
 import { type AccessGuard, anonymous, type Caller, type Credentials } from "../admission/guard.js";
 import {
+  credentialsFrom,
   nameOnCertificate,
   type PresentedCertificate,
-  shownBy,
 } from "../admission/presented-credentials.js";
 import { type AccessRule, accessRuleOf } from "./access-rules.js";
 import { asCacheError, errorStatus } from "./error-status.js";
@@ -41,7 +41,7 @@ export function callerOf(call: object): Caller {
 }
 
 /** The node identified by a caller's certificate; undefined without a node certificate. */
-export function provenNode({ presented }: Caller): CertifiedNode | undefined {
+export function certifiedNodeOf({ presented }: Caller): CertifiedNode | undefined {
   return presented?.kind === "certificate" && presented.of.kind === "node"
     ? presented.of
     : undefined;
@@ -134,14 +134,14 @@ function filterResponse(
       send(error, response, ...more);
       return;
     }
-    let shown: unknown;
+    let filtered: unknown;
     try {
-      shown = hide(response as never, view);
+      filtered = hide(response as never, view);
     } catch (refusal) {
       send(errorStatus(asCacheError(refusal)));
       return;
     }
-    send(null, shown, ...more);
+    send(null, filtered, ...more);
   };
 }
 
@@ -150,7 +150,7 @@ function credentialsOf(call: AnyCall): Credentials {
   const address = peer.slice(0, peer.lastIndexOf(":"));
   const [header] = call.metadata.get("authorization");
   // grpc-js gives the certificate only if the cluster's authority signed it.
-  return shownBy(address, header === undefined ? undefined : String(header), () => {
+  return credentialsFrom(address, header === undefined ? undefined : String(header), () => {
     return nameOnCertificate(call.getAuthContext().sslPeerCertificate);
   });
 }

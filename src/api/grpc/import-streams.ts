@@ -45,9 +45,9 @@ export class ImportStreams {
     for (const event of ["cancelled", "close", "error"]) {
       call.on(event, () => this.#calls.delete(call));
     }
-    call.once("data", (opening: StreamHeader) => {
+    call.once("data", (header: StreamHeader) => {
       call.pause();
-      this.#open(call, opening).catch((error: unknown) => {
+      this.#open(call, header).catch((error: unknown) => {
         call.emit("error", errorStatus(reported(this.#context, path, error)));
       });
     });
@@ -59,17 +59,17 @@ export class ImportStreams {
       refuse(call, "SHUTTING_DOWN", "this node is shutting down");
   }
 
-  async #open(call: Call, opening: StreamHeader): Promise<void> {
+  async #open(call: Call, header: StreamHeader): Promise<void> {
     const { guard, clock } = this.#context;
-    const namespace = namespaceName(opening.namespace);
+    const namespace = namespaceName(header.namespace);
     const caller = callerOf(call);
     const denied = guard.mayDo(caller, "write", namespace);
     if (denied !== undefined) throw denied;
-    this.#fence(opening);
-    this.#calls.set(call, opening);
+    this.#fence(header);
+    this.#calls.set(call, header);
     const deadline = after(clock.now(), limits.defaultDeadlineMs);
     const isSettled = await new Promise<boolean>((resolve) => {
-      this.#backend.gate.awaitSettled(opening, deadline, resolve);
+      this.#backend.gate.awaitSettled(header, deadline, resolve);
     });
     if (!isSettled) {
       const text =
@@ -78,13 +78,13 @@ export class ImportStreams {
       throw new CacheError("DEADLINE_EXCEEDED", text);
     }
     if (!this.#calls.has(call)) return;
-    const isImporter = opening.term > 0;
+    const isImporter = header.term > 0;
     // An importer waits for each key's reply before sending more for that key, and ordering its
     // transactions would cost a round trip to the replicas for each.
-    const options = { rateLimiter: undefined, isBrief: false, isUnordered: true };
-    const visitor = { caller, namespace, isImporter, ...options };
+    const options = { rateLimiter: undefined, isOneShot: false, isUnordered: true };
+    const tunnel = { caller, namespace, isImporter, ...options };
     call.write({});
-    const opened = this.#backend.redis.open(wireOf(call), "import", visitor);
+    const opened = this.#backend.redis.open(wireOf(call), "import", tunnel);
     if (typeof opened === "string") {
       throw new CacheError("OVERLOADED", `cannot open a Redis connection: ${opened}`);
     }

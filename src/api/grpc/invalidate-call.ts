@@ -14,7 +14,12 @@ import { invalidateResponse, invalidation, unreachedParts } from "./invalidate-t
 
 export type Invalidations = Pick<InvalidationService, "invalidate">;
 
-const nothing: InvalidationReceipt = { id: "", complete: true, parts: [], appliedMs: new Map() };
+const emptyReceipt: InvalidationReceipt = {
+  id: "",
+  complete: true,
+  parts: [],
+  appliedMs: new Map(),
+};
 
 /**
  * @param done gets a complete receipt or an error, and in either case the parts
@@ -28,15 +33,15 @@ export function runInvalidation(
 ): void {
   const requested = { trace, ...invalidation(request, deadline) };
   if (!requested.wholeNamespace && requested.keys.length + requested.tags.length === 0) {
-    done(nothing, []);
+    done(emptyReceipt, []);
     return;
   }
   invalidations.invalidate(requested, (result) => {
     if (!result.ok) return done(result.error, []);
     const { receipt } = result;
     // A part for each key would fill the flow control window of a distant caller.
-    const shown = request.fromLink ? { ...receipt, parts: [] } : receipt;
-    done(receipt.complete ? shown : incomplete(receipt), receipt.parts);
+    const trimmed = request.fromLink ? { ...receipt, parts: [] } : receipt;
+    done(receipt.complete ? trimmed : incomplete(receipt), receipt.parts);
   });
 }
 
@@ -51,7 +56,7 @@ export function writeReceipt(
   receipt: InvalidationReceipt,
   mapVersion: number,
 ): void {
-  if (receipt !== encodedReceipt || receipt === nothing) encode(receipt, mapVersion);
+  if (receipt !== encodedReceipt || receipt === emptyReceipt) encode(receipt, mapVersion);
   const start = to.begin(0x0a, encoded.length);
   to.uint(0x08, tag);
   to.bytes(resultField.invalidate * 8 + 2, encoded.written);

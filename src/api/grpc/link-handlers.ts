@@ -25,11 +25,11 @@ export function linkHandlers(
     listLinks: unary<unknown, cache.v1.ListLinksResponse.$Properties>(
       context,
       (_request, deadline, reply, caller) => {
-        const seen = guard.view(caller, "see");
+        const visible = guard.view(caller, "see");
         outgoing.clusterStatus(earlier(deadline, after(clock.now(), linkStatusMs)), (all) => {
           const incoming = incomingLinks.list().map((link) => {
             const ages = Object.entries(link.caughtUpMs).filter(
-              ([name]) => seen?.has(name) ?? true,
+              ([name]) => visible?.has(name) ?? true,
             );
             return { ...link, connected: link.isConnected, caughtUpMs: Object.fromEntries(ages) };
           });
@@ -61,8 +61,8 @@ export function linkHandlers(
 /** @throws {CacheError} INVALID_ARGUMENT if the name is invalid */
 export function linkName(name: string): string {
   if (linkNamePattern.test(name)) return name;
-  const shown = JSON.stringify(name.slice(0, 60));
-  throw refusal(`invalid link name ${shown}; use up to 40 of a-z 0-9 . _ -`);
+  const quoted = JSON.stringify(name.slice(0, 60));
+  throw refusal(`invalid link name ${quoted}; use up to 40 of a-z 0-9 . _ -`);
 }
 
 function checkHeartbeat(request: cache.v1.LinkHeartbeatRequest): void {

@@ -102,10 +102,10 @@ export class NodeRelay {
   /** Returns undefined if this node serves the call. @throws {Error} when it cannot be relayed */
   #upstreamOf(call: StreamCall | UnaryCall): Upstream | undefined {
     const { self, clusterId, addressOf, material } = this.#backend;
-    const [wanted] = call.metadata.get(relayHeader);
+    const [target] = call.metadata.get(relayHeader);
     const [cluster] = call.metadata.get(clusterHeader);
-    if (wanted === undefined || (call as UnaryCall).request instanceof MalformedRequest) return;
-    const node = String(wanted) as NodeId;
+    if (target === undefined || (call as UnaryCall).request instanceof MalformedRequest) return;
+    const node = String(target) as NodeId;
     if (cluster !== undefined && (node !== self || cluster !== clusterId())) {
       throw new Error(`the address of node ${node} belongs to a different node or cluster`);
     }

@@ -51,8 +51,8 @@ export class OriginStreams {
         this.#context,
         ({ namespace, count }, deadline, reply) => {
           inRange("count", count, 1, limits.inspectedItemsMax);
-          const wanted = { namespace: namespaceName(namespace), count, deadline };
-          sampleKeys(this.#backend, wanted, (keys) => {
+          const query = { namespace: namespaceName(namespace), count, deadline };
+          sampleKeys(this.#backend, query, (keys) => {
             if (keys instanceof CacheError) reply.fail(keys);
             else reply.ok({ keys: [...keys] });
           });
@@ -65,8 +65,8 @@ export class OriginStreams {
       listFailed: unary<cache.v1.ListFailedRequest, cache.v1.FailedItems.$Properties>(
         this.#context,
         ({ namespace }, deadline, reply) => {
-          const wanted = { namespace: namespaceName(namespace), action: "list", keys: [] } as const;
-          settleRefused(this.#backend, { ...wanted, deadline }, respondWith(reply));
+          const query = { namespace: namespaceName(namespace), action: "list", keys: [] } as const;
+          settleRefused(this.#backend, { ...query, deadline }, respondWith(reply));
         },
       ),
       settleFailed: unary<cache.v1.SettleFailedRequest, cache.v1.FailedItems.$Properties>(
@@ -74,8 +74,8 @@ export class OriginStreams {
         ({ namespace, keys, drop }, deadline, reply) => {
           inRange("keys", keys.length, 0, limits.invalidateTargetsMax);
           const action = drop ? "drop" : "retry";
-          const wanted = { namespace: namespaceName(namespace), action, keys, deadline } as const;
-          settleRefused(this.#backend, wanted, respondWith(reply));
+          const query = { namespace: namespaceName(namespace), action, keys, deadline } as const;
+          settleRefused(this.#backend, query, respondWith(reply));
         },
       ),
       inspect: unary<cache.v1.InspectRequest, cache.v1.Inspection.$Properties>(
@@ -168,19 +168,19 @@ function taskMessage({
   task,
   waitMs,
 }: AssignedTask): cache.v1.OriginTask.$Properties {
-  const given = { id, namespace, deadlineMs: waitMs };
+  const header = { id, namespace, deadlineMs: waitMs };
   switch (task.kind) {
     case "load":
-      return { ...given, load: task.key };
+      return { ...header, load: task.key };
     case "inspect":
-      return { ...given, inspect: task.sample };
+      return { ...header, inspect: task.sample };
     case "relay":
-      return { ...given, relay: task.question };
+      return { ...header, relay: task.question };
     case "write":
-      return { ...given, write: rowMessage(task) };
+      return { ...header, write: rowMessage(task) };
     case "flush":
       return {
-        ...given,
+        ...header,
         flush: {
           parts: task.parts.map(({ batch, rows, fence }) => {
             return { batch, rows: rows.map(rowMessage), fence: fence ?? null };

@@ -41,17 +41,17 @@ export function namespaceName(name: string): string {
 /** @throws {CacheError} KEY_TOO_LARGE when empty or too long */
 export function keyField(key: Uint8Array): Uint8Array {
   assertValid(keyProblem(key));
-  return plain(key);
+  return asUint8Array(key);
 }
 
 /** @throws {CacheError} ITEM_TOO_LARGE when too long */
 export function valueField(value: Uint8Array): Uint8Array {
   assertValid(valueProblem(value));
-  return plain(value);
+  return asUint8Array(value);
 }
 
 /** A Buffer's `slice` shares its memory. The layers below expect plain byte arrays. */
-function plain(bytes: Uint8Array): Uint8Array {
+function asUint8Array(bytes: Uint8Array): Uint8Array {
   if (!(bytes instanceof Buffer)) return bytes;
   return new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }
@@ -78,11 +78,11 @@ export function fieldName(name: string): string {
   return name.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
 }
 
-export function ifGiven<Given, Taken>(
-  value: Given | null | undefined,
-  take: (value: Given) => Taken,
-): Taken | undefined {
-  return value === undefined || value === null ? undefined : take(value);
+export function mapDefined<Input, Output>(
+  value: Input | null | undefined,
+  convert: (value: Input) => Output,
+): Output | undefined {
+  return value === undefined || value === null ? undefined : convert(value);
 }
 
 /** client_id, request_seq and acked_up_to: all or none. @throws {CacheError} INVALID_ARGUMENT */

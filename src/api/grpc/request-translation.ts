@@ -22,9 +22,9 @@ import { fillRequest, isLoad, loadRequest } from "./load-translation.js";
 import {
   fieldName,
   identityOf,
-  ifGiven,
   inRange,
   keyField,
+  mapDefined,
   namespaceName,
   refusal,
   tagsField,
@@ -43,7 +43,7 @@ const loaders = [undefined, "needs-fresh", "takes-stale"] as const;
 export function getRequest(message: cache.v1.GetRequest): GetRequest | LoadRequest {
   if (isLoad(message)) return loadRequest(message);
   const mode = readMode(message.readMode);
-  const maxStalenessMs = ifGiven(message.maxStalenessMs, (ms) =>
+  const maxStalenessMs = mapDefined(message.maxStalenessMs, (ms) =>
     inRange("max_staleness_ms", ms, 1, limits.ttlMsMax),
   );
   if (maxStalenessMs !== undefined && mode !== "bounded") {
@@ -113,7 +113,7 @@ export function incrementRequest(message: cache.v1.IncrementRequest): IncrementR
     kind: "increment",
     namespace: namespaceName(message.namespace),
     key: keyField(message.key),
-    delta: ifGiven(message.delta, (delta) => delta) ?? 1,
+    delta: mapDefined(message.delta, (delta) => delta) ?? 1,
     initial: message.initial,
     ttl: ttlChoice(message),
     writeConcern: writeConcernOf(message.writeConcern),
@@ -165,9 +165,9 @@ function condition(message: cache.v1.Condition | null | undefined): SetCondition
   if (!message) return { kind: "none" };
   if (message.ifAbsent) return { kind: "if-absent" };
   if (message.ifPresent) return { kind: "if-present" };
-  const ifVersion = ifGiven(message.ifVersion, (version) => version);
+  const ifVersion = mapDefined(message.ifVersion, (version) => version);
   if (ifVersion !== undefined) return { kind: "if-version", version: ifVersion };
-  const sourceVersion = ifGiven(message.sourceVersion, (version) => version);
+  const sourceVersion = mapDefined(message.sourceVersion, (version) => version);
   if (sourceVersion !== undefined) return { kind: "source-version", version: sourceVersion };
   return { kind: "none" };
 }

@@ -18,7 +18,7 @@ import type { AccessGuard } from "../admission/guard.js";
 import { adminHandlers, type NodeBackend } from "./admin/admin-handlers.js";
 import type { ApiService } from "./api-calls.js";
 import { type CacheBackend, cacheHandlers } from "./cache-handlers.js";
-import { callerOf, guarded, provenNode } from "./guarded.js";
+import { callerOf, certifiedNodeOf, guarded } from "./guarded.js";
 import { type ImportBackend, ImportStreams } from "./import-streams.js";
 import { addReflection, HealthService } from "./introspection.js";
 import { traceHandler } from "./invalidate-translation.js";
@@ -122,7 +122,7 @@ export class GrpcServer {
     const serveRequests: StreamHandler = (stream, caller) =>
       this.#requestStreams.accept(stream, caller);
     const servePeer: StreamHandler = (stream, caller) =>
-      transport.accept(stream, provenNode(caller));
+      transport.accept(stream, certifiedNodeOf(caller));
     server.addService(withLenientDecoding({ ...cacheServiceDefinition, session: sessionMethod }), {
       ...cacheHandlers(context, single),
       session: (call: StreamCall) => serveRequests(acceptCall(call), callerOf(call)),
@@ -187,14 +187,14 @@ export class GrpcServer {
     this.#imports.finish();
     this.#relay.finish();
     return new Promise((resolve) => {
-      const cut = setTimeout(() => {
+      const forceTimer = setTimeout(() => {
         this.#server.forceShutdown();
         this.#frames.destroy();
         resolve();
       }, drainMs);
       const calls = new Promise((done) => this.#server.tryShutdown(done));
       void Promise.all([calls, this.#frames.drain()]).then(() => {
-        clearTimeout(cut);
+        clearTimeout(forceTimer);
         resolve();
       });
     });

@@ -15,7 +15,7 @@ export class SharedPort {
   readonly #protocols: PortProtocols;
   readonly #listeners: Server[] = [];
   /** Connections that have sent nothing yet. */
-  readonly #silent = new Set<Socket>();
+  readonly #pending = new Set<Socket>();
   #isClosed = false;
 
   constructor(protocols: PortProtocols) {
@@ -29,8 +29,8 @@ export class SharedPort {
    * @throws {Error} when no address can be bound
    */
   async listen(address: string, tls?: Pick<TlsListener, "secured">): Promise<number> {
-    const sort: OnSocket = (socket) => this.#dispatch(socket);
-    const accept = tls?.secured(sort, ["h2"]) ?? sort;
+    const dispatch: OnSocket = (socket) => this.#dispatch(socket);
+    const accept = tls?.secured(dispatch, ["h2"]) ?? dispatch;
     const colon = address.lastIndexOf(":");
     const hosts = await lookup(address.slice(0, colon).replace(/^\[|\]$/g, ""), { all: true });
     let port = Number(address.slice(colon + 1));
@@ -52,7 +52,7 @@ export class SharedPort {
   close(): void {
     this.#isClosed = true;
     for (const listener of this.#listeners) listener.close();
-    for (const socket of this.#silent) socket.destroy();
+    for (const socket of this.#pending) socket.destroy();
   }
 
   #dispatch(socket: Socket): void {
@@ -62,15 +62,15 @@ export class SharedPort {
       socket.destroy();
       return;
     }
-    const late = setTimeout(() => socket.destroy(), firstByteMsMax);
-    const leave = (): void => {
-      clearTimeout(late);
-      this.#silent.delete(socket);
+    const timer = setTimeout(() => socket.destroy(), firstByteMsMax);
+    const untrack = (): void => {
+      clearTimeout(timer);
+      this.#pending.delete(socket);
     };
-    this.#silent.add(socket);
-    socket.once("close", leave);
+    this.#pending.add(socket);
+    socket.once("close", untrack);
     socket.once("data", (first: Buffer) => {
-      leave();
+      untrack();
       socket.pause();
       socket.unshift(first);
       this.#protocols[first[0] === preface[0] ? "frames" : "http2"](socket);

@@ -25,7 +25,7 @@ const filtersMax = 64;
 const errorMax = 500;
 /** Bounds the namespace names that a node retains from one link report. */
 const rejectedTextMax = 16_384;
-const asIs = (bytes: Buffer): Buffer => bytes;
+const identity = (bytes: Buffer): Buffer => bytes;
 const path = "/cache.v1.InvalidationService/Subscribe";
 
 /** InvalidationService with a Subscribe whose messages are bytes. */
@@ -33,10 +33,10 @@ export const invalidationServiceWithFrames = {
   ...invalidationServiceDefinition,
   subscribe: {
     ...invalidationServiceDefinition.subscribe,
-    requestSerialize: asIs,
-    requestDeserialize: asIs,
-    responseSerialize: asIs,
-    responseDeserialize: asIs,
+    requestSerialize: identity,
+    requestDeserialize: identity,
+    responseSerialize: identity,
+    responseDeserialize: identity,
   },
 };
 
@@ -47,7 +47,7 @@ export class SubscribeStreams {
    * Cached filters for callers with limited roles. Streams with the same filter object also share
    * their log reads.
    */
-  readonly #limited = new WeakMap<NamespaceView, Map<string, NamespaceView>>();
+  readonly #filters = new WeakMap<NamespaceView, Map<string, NamespaceView>>();
   /** The function that ends each stream's subscription. */
   readonly #calls = new Map<Call, () => void>();
 
@@ -101,26 +101,26 @@ export class SubscribeStreams {
           // A link reads every linked namespace, and its reports complete other callers' receipts.
           const denied = subscriber.link && guard.mayDo(caller, "write", undefined);
           if (denied) throw denied;
-          const followed = view === undefined ? namespaces : this.#within(view, namespaces);
+          const followed = view === undefined ? namespaces : this.#filterFor(view, namespaces);
           subscribed = this.#subscriptions.open({ ...subscriber, namespaces: followed, send });
         }
-        take(subscribed, request);
+        applyRequest(subscribed, request);
       } catch (error) {
         fail(error);
       }
     });
   };
 
-  #within(view: NamespaceView, wanted: ReadonlySet<string> | undefined): NamespaceView {
-    const cached = this.#limited.get(view) ?? new Map<string, NamespaceView>();
-    this.#limited.set(view, cached);
-    const key = wanted === undefined ? "" : [...wanted].sort().join(" ");
+  #filterFor(view: NamespaceView, requested: ReadonlySet<string> | undefined): NamespaceView {
+    const cached = this.#filters.get(view) ?? new Map<string, NamespaceView>();
+    this.#filters.set(view, cached);
+    const key = requested === undefined ? "" : [...requested].sort().join(" ");
     let filter = cached.get(key);
     if (filter === undefined) {
       filter =
-        wanted === undefined
+        requested === undefined
           ? view
-          : { has: (namespace) => wanted.has(namespace) && view.has(namespace) };
+          : { has: (namespace) => requested.has(namespace) && view.has(namespace) };
       // A client may send any number of lists.
       if (cached.size >= filtersMax) cached.clear();
       cached.set(key, filter);
@@ -130,8 +130,8 @@ export class SubscribeStreams {
 
   /** Closes all streams. Their clients resume on other nodes. */
   finish(): void {
-    for (const [call, gone] of this.#calls) {
-      gone();
+    for (const [call, unsubscribe] of this.#calls) {
+      unsubscribe();
       call.end();
     }
   }
@@ -166,7 +166,7 @@ function subscriberOf(request: cache.v1.SubscribeRequest) {
 }
 
 /** @throws {CacheError} INVALID_ARGUMENT when a position is out of range */
-function take(subscribed: Subscribed, request: cache.v1.SubscribeRequest): void {
+function applyRequest(subscribed: Subscribed, request: cache.v1.SubscribeRequest): void {
   const { positions, following, probe, reached, report } = request;
   if (positions.length > 0) subscribed.follow(positions.map(positionOf), following);
   if (reached !== 0) subscribed.reached(reached);

@@ -26,21 +26,21 @@ export class TopologyUpdates {
 
   /**
    * The update from one topology to another; undefined when the client would see no change.
-   * @param seen the namespaces that the client may see; undefined means all
+   * @param visible the namespaces that the client may see; undefined means all
    */
-  between(sent: Topology | undefined, now: Topology, seen?: NamespaceView): Buffer | undefined {
+  between(sent: Topology | undefined, now: Topology, visible?: NamespaceView): Buffer | undefined {
     if (this.#latest !== now.state) this.#updates.clear();
     this.#latest = now.state;
     if (!this.#updates.has(sent?.state)) this.#updates.set(sent?.state, updateOf(sent, now));
     const update = this.#updates.get(sent?.state);
-    if (update === undefined || seen === undefined) return update?.bytes;
+    if (update === undefined || visible === undefined) return update?.bytes;
     const namespaces = update.message.namespaces ?? [];
     const removedNamespaces = update.message.removedNamespaces ?? [];
     if (namespaces.length + removedNamespaces.length === 0) return update.bytes;
     return encoded({
       ...update.message,
-      namespaces: namespaces.filter(({ name }) => seen.has(name ?? "")),
-      removedNamespaces: removedNamespaces.filter((name) => seen.has(name)),
+      namespaces: namespaces.filter(({ name }) => visible.has(name ?? "")),
+      removedNamespaces: removedNamespaces.filter((name) => visible.has(name)),
     });
   }
 }

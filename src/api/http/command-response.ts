@@ -50,7 +50,7 @@ export class CommandResponse extends EventEmitter implements Wire {
   /** The elements of the current event. */
   readonly #fields: string[] = [];
   /** The first command error in a transaction. */
-  #refusal: string | undefined;
+  #firstError: string | undefined;
   #keepaliveTimer: NodeJS.Timeout | undefined;
 
   constructor(options: ResponseOptions) {
@@ -142,14 +142,14 @@ export class CommandResponse extends EventEmitter implements Wire {
   /** The replies to MULTI and the queued commands precede the EXEC reply. */
   #addToTransaction(token: JsonToken): void {
     if (this.#replies <= this.#options.count) {
-      if (token.kind === "error") this.#refusal ??= token.json;
+      if (token.kind === "error") this.#firstError ??= token.json;
       if (endsReply(token)) this.#replies++;
       return;
     }
     this.#append(token, 1);
     if (!endsReply(token)) return;
     if (token.kind === "close") this.#finish(200, this.#text);
-    else this.#fail(this.#refusal ?? token.json);
+    else this.#fail(this.#firstError ?? token.json);
   }
 
   #countRaw(token: JsonToken): void {

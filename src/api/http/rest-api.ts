@@ -134,9 +134,9 @@ export class RestApi {
   #callerOf(request: IncomingMessage, { token }: Url): Caller {
     const { guard, nodes } = this.#options;
     const { headers, socket } = request;
-    const isInAddress = token !== undefined && headers.authorization === undefined;
+    const isTokenInUrl = token !== undefined && headers.authorization === undefined;
     const caller =
-      isInAddress && !guard.isOpen
+      isTokenInUrl && !guard.isOpen
         ? guard.authenticate({ address: socket.remoteAddress ?? "", token })
         : callerOfRequest(request, guard);
     if (caller.presented?.kind === "token") return caller;
@@ -148,8 +148,11 @@ export class RestApi {
       headers.authorization !== undefined ||
       /^application\/json\b/i.test(headers["content-type"] ?? "");
     if (isIntentional) return caller;
-    const how = "any token is accepted if the cluster has no users";
-    throw new CacheError("UNAUTHENTICATED", `missing header "Authorization: Bearer TOKEN"; ${how}`);
+    const hint = "any token is accepted if the cluster has no users";
+    throw new CacheError(
+      "UNAUTHENTICATED",
+      `missing header "Authorization: Bearer TOKEN"; ${hint}`,
+    );
   }
 
   /** @throws {RequestError} when the body is too long */
@@ -218,16 +221,16 @@ export class RestApi {
       },
     });
     const rateLimiter = limiters.caller(remoteAddress, caller.name);
-    const visitor = { caller, rateLimiter, isBrief: form !== "stream", ...selected };
-    const opened = redis.open(reply, `${socket.localAddress}:${socket.localPort}`, visitor);
+    const tunnel = { caller, rateLimiter, isOneShot: form !== "stream", ...selected };
+    const opened = redis.open(reply, `${socket.localAddress}:${socket.localPort}`, tunnel);
     if (typeof opened === "string") {
       refuse(response, 503, opened);
       return;
     }
     connection = opened;
-    const seen = headers["upstash-sync-token"];
-    if (typeof seen === "string" && seen !== "")
-      connection.readYourWrites.remember(Buffer.from(seen, "base64url"));
+    const syncToken = headers["upstash-sync-token"];
+    if (typeof syncToken === "string" && syncToken !== "")
+      connection.readYourWrites.mergeToken(Buffer.from(syncToken, "base64url"));
     reply.emit("data", encoded);
   }
 }
@@ -253,11 +256,11 @@ function isRawWanted({ headers }: IncomingMessage, form: ParsedCommands["form"])
 }
 
 function refuseCaller(response: ServerResponse, error: CacheError): void {
-  const isUnknown = error.code === "UNAUTHENTICATED";
-  const headers = isUnknown ? { "www-authenticate": "Bearer" } : {};
+  const needsAuth = error.code === "UNAUTHENTICATED";
+  const headers = needsAuth ? { "www-authenticate": "Bearer" } : {};
   refuse(
     response,
-    isUnknown ? 401 : error.code === "OVERLOADED" ? 429 : 403,
+    needsAuth ? 401 : error.code === "OVERLOADED" ? 429 : 403,
     errorOf(error).text,
     headers,
   );

@@ -20,8 +20,8 @@ export type HttpSources = {
   readonly notReady: () => string | undefined;
   /** Why the next node must not be stopped yet; undefined (the default) if it may be. */
   readonly unhealthy?: (isLate: boolean) => string | undefined;
-  /** @param seen the namespaces that the reader may see; undefined means all */
-  readonly metrics: (seen: NamespaceView | undefined) => Promise<string | Uint8Array>;
+  /** @param visible the namespaces that the reader may see; undefined means all */
+  readonly metrics: (visible: NamespaceView | undefined) => Promise<string | Uint8Array>;
   readonly metricsType: string;
   /** Whether the cluster is running without this node. Defaults to false. */
   readonly isOutside?: () => boolean;
@@ -35,11 +35,11 @@ export type HttpSources = {
 
 type Page = {
   readonly permission: Permission;
-  /** @param seen the namespaces that the caller may see; undefined means all */
+  /** @param visible the namespaces that the caller may see; undefined means all */
   readonly answer: (
     response: ServerResponse,
     sources: HttpSources,
-    seen: NamespaceView | undefined,
+    visible: NamespaceView | undefined,
     query: URLSearchParams,
   ) => void | Promise<void>;
 };
@@ -70,13 +70,13 @@ export const pages: Readonly<Record<string, Page>> = {
    */
   "/metrics": {
     permission: { scope: "node", action: "see" },
-    answer: async (response, { metrics, metricsType, isOutside }, seen, query) => {
+    answer: async (response, { metrics, metricsType, isOutside }, visible, query) => {
       if (isOutside?.() === true && !query.has("always")) {
         response.writeHead(503, "Node is not in its cluster (see /readyz, or /metrics?always)");
         response.end();
         return;
       }
-      sendResponse(response, 200, await metrics(seen), { "content-type": metricsType });
+      sendResponse(response, 200, await metrics(visible), { "content-type": metricsType });
     },
   },
 };
@@ -179,17 +179,17 @@ async function respond(
     sendResponse(response, 404, "not found; available paths are /, /livez, /readyz and /metrics\n");
     return;
   }
-  let seen: NamespaceView | undefined;
+  let visible: NamespaceView | undefined;
   const { action } = page.permission;
   if (action !== "none") {
     try {
-      seen = admitted(request, sources.guard ?? openGuard, action);
+      visible = authorize(request, sources.guard ?? openGuard, action);
     } catch (error) {
       refuse(response, asCacheError(error));
       return;
     }
   }
-  await page.answer(response, sources, seen, new URLSearchParams(query));
+  await page.answer(response, sources, visible, new URLSearchParams(query));
 }
 
 function isConsole(path: string): boolean {
@@ -197,7 +197,7 @@ function isConsole(path: string): boolean {
 }
 
 /** The namespaces that the caller may see. @throws {CacheError} when it may see nothing */
-function admitted(
+function authorize(
   request: IncomingMessage,
   guard: AccessGuard,
   action: Action,
@@ -210,9 +210,9 @@ function admitted(
 }
 
 function refuse(response: ServerResponse, { code, message }: CacheError): void {
-  const isUnknown = code === "UNAUTHENTICATED";
-  const headers = isUnknown ? { "www-authenticate": "Bearer" } : {};
-  sendResponse(response, isUnknown ? 401 : 403, `${code}: ${message}\n`, headers);
+  const needsAuth = code === "UNAUTHENTICATED";
+  const headers = needsAuth ? { "www-authenticate": "Bearer" } : {};
+  sendResponse(response, needsAuth ? 401 : 403, `${code}: ${message}\n`, headers);
 }
 
 function respondReady(response: ServerResponse, blocker: string | undefined): void {

@@ -13,8 +13,8 @@ import { type Client, type Command, isClientCommand } from "./client.js";
 import { errorOf } from "./data.js";
 import { permissionOf } from "./permissions.js";
 
-export const notSignedIn = "NOAUTH Authentication required.";
-const onlySubscribers =
+export const noAuthError = "NOAUTH Authentication required.";
+const subscriberModeHint =
   "only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context";
 
 /** Whether a command changes how replies are delivered, which requires a persistent connection. */
@@ -29,7 +29,7 @@ export function refusalOf(
   client: Pick<Client, "caller" | "version"> & {
     readonly isSubscriber: boolean;
     /** Whether its connection lasts for one request only, as over HTTP. */
-    readonly isBrief?: boolean;
+    readonly isOneShot?: boolean;
   },
   command: Command | undefined,
   args: Args,
@@ -38,18 +38,18 @@ export function refusalOf(
     const [name = "", ...rest] = args.map(textOf);
     return unknownCommand(name, rest);
   }
-  const wrong = malformed(command, args);
-  if (wrong !== undefined) return wrong;
+  const problem = malformed(command, args);
+  if (problem !== undefined) return problem;
   if (client.caller === undefined && permissionOf(command, args)?.action !== "none") {
-    return notSignedIn;
+    return noAuthError;
   }
-  if (client.isBrief === true && changesReplies(command, args)) {
-    const shown = command.name.toUpperCase();
-    return `ERR ${shown} is not available over HTTP: it needs a persistent Redis connection`;
+  if (client.isOneShot === true && changesReplies(command, args)) {
+    const label = command.name.toUpperCase();
+    return `ERR ${label} is not available over HTTP: it needs a persistent Redis connection`;
   }
-  const isFine = isClientCommand(command) && command.isForSubscribers === true;
-  if (isFine || client.version === 3 || !client.isSubscriber) return undefined;
-  return `ERR Can't execute '${command.name}': ${onlySubscribers}`;
+  const isAllowed = isClientCommand(command) && command.isForSubscribers === true;
+  if (isAllowed || client.version === 3 || !client.isSubscriber) return undefined;
+  return `ERR Can't execute '${command.name}': ${subscriberModeHint}`;
 }
 
 /**

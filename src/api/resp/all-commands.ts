@@ -28,10 +28,10 @@ export const allCommands: readonly Command[] = [
   ...coordinationCommands,
 ];
 
-const served = new Set(allCommands.map(({ name }) => name));
+const supported = new Set(allCommands.map(({ name }) => name));
 
 /** Unsupported Redis commands, grouped by the suggested alternative. */
-export const unserved: readonly (readonly [advice: string, commands: string])[] = [
+export const unsupported: readonly (readonly [advice: string, commands: string])[] = [
   [
     "the cluster manages replication and persistence itself; see cachectl status",
     `bgrewriteaof bgsave failover lastsave psync replicaof replconf save shutdown slaveof sync
@@ -43,14 +43,14 @@ export const unserved: readonly (readonly [advice: string, commands: string])[] 
 ];
 
 const advice = new Map(
-  unserved.flatMap(([text, names]) => names.split(/\s+/).map((name) => [name, text] as const)),
+  unsupported.flatMap(([text, names]) => names.split(/\s+/).map((name) => [name, text] as const)),
 );
 
 /** The error for a command that is not in the table. Clients match on Redis' error text. */
 export function unknownCommand(name: string, args: readonly string[]): string {
-  const instead = advice.get(name.toLowerCase());
-  if (instead !== undefined) {
-    return `ERR ${name.toUpperCase()} is not supported by Holdfast: ${instead}`;
+  const hint = advice.get(name.toLowerCase());
+  if (hint !== undefined) {
+    return `ERR ${name.toUpperCase()} is not supported by Holdfast: ${hint}`;
   }
   const shown = args.slice(0, 20).map((arg) => `'${arg.slice(0, 128)}' `);
   return `ERR unknown command '${name.slice(0, 128)}', with args beginning with: ${shown.join("")}`;
@@ -59,8 +59,8 @@ export function unknownCommand(name: string, args: readonly string[]): string {
 /** The error for a script that calls anything other than a data command. */
 export function refusedInScripts(name: string): string {
   const refusal = "ERR This Redis command is not allowed from script";
-  if (served.has(name)) return refusal;
-  const instead = advice.get(name);
-  if (instead === undefined) return unknownInScript;
-  return `${refusal}, and is not supported by Holdfast: ${instead}`;
+  if (supported.has(name)) return refusal;
+  const hint = advice.get(name);
+  if (hint === undefined) return unknownInScript;
+  return `${refusal}, and is not supported by Holdfast: ${hint}`;
 }

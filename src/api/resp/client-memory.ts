@@ -39,10 +39,10 @@ export class ClientMemory {
     // Most clients hold nothing most of the time.
     if (bytes === 0) this.#holders.delete(holder);
     else this.#holders.add(holder);
-    while (this.#bytes > this.#bytesMax) this.#cutLargest();
+    while (this.#bytes > this.#bytesMax) this.#evictLargest();
   }
 
-  #cutLargest(): void {
+  #evictLargest(): void {
     let largest: Holder | undefined;
     for (const one of this.#holders) {
       if (largest === undefined || one.heldBytes > largest.heldBytes) largest = one;

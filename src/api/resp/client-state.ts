@@ -5,7 +5,7 @@ import type { RespVersion } from "../../resp/reply-writer.js";
 import { ReadYourWrites } from "../../service/read-your-writes.js";
 import type { RequestQueue } from "../../service/request-context.js";
 import type { Client, Transaction, WatchedKey } from "./client.js";
-import { type Followed, nothingFollowed } from "./push/pubsub.js";
+import { type Followed, noSubscriptions } from "./push/pubsub.js";
 import type { Tracker } from "./push/tracking.js";
 import { WrittenShards } from "./written-shards.js";
 
@@ -23,23 +23,23 @@ export class ClientState {
   readonly written = new WrittenShards();
   lastCommand = "";
   wantsReplies: Client["wantsReplies"] = "yes";
-  followedBytes = 0;
-  #followed: Followed | undefined;
+  subscribedBytes = 0;
+  #subscribed: Followed | undefined;
 
   noteWrite(namespace: string, slot: Slot, shard: number, sequence: number, map: number): void {
     this.readYourWrites.note(slot, sequence);
-    this.written.note(namespace, shard, sequence, map);
+    this.written.record(namespace, shard, sequence, map);
   }
 
-  get followed(): Followed {
-    this.#followed ??= nothingFollowed();
-    return this.#followed;
+  get subscribed(): Followed {
+    this.#subscribed ??= noSubscriptions();
+    return this.#subscribed;
   }
 
   /** Whether the client is subscribed to any channel. */
   get isSubscriber(): boolean {
-    if (this.#followed === undefined) return false;
-    const { channel, pattern, shard } = this.#followed;
+    if (this.#subscribed === undefined) return false;
+    const { channel, pattern, shard } = this.#subscribed;
     return channel.size + pattern.size + shard.size > 0;
   }
 }

@@ -4,7 +4,12 @@
 import type { Action } from "../../model/access.js";
 import type { Slot } from "../../model/ids.js";
 import type { ReadMode } from "../../model/namespace-config.js";
-import { type Described, helpOf, type ItemCommand, isHelp } from "../../redis/commands/command.js";
+import {
+  type CommandInfo,
+  helpOf,
+  type ItemCommand,
+  isHelp,
+} from "../../redis/commands/command.js";
 import type { Watched } from "../../redis/steps.js";
 import type { Args } from "../../redis/types/args.js";
 import type { ErrorReply, Reply } from "../../resp/reply.js";
@@ -24,7 +29,7 @@ import type { Tracker, Tracking } from "./push/tracking.js";
 import type { Readiness } from "./readiness.js";
 import type { ScriptStore } from "./script-store.js";
 import type { Settings } from "./settings.js";
-import type { Waits } from "./waiting.js";
+import type { BlockingState } from "./waiting.js";
 import type { WrittenShards } from "./written-shards.js";
 
 /** Commands queued for EXEC. `failed` means that one was rejected, so EXEC will abort. */
@@ -75,7 +80,7 @@ export type Client = Subscriber & {
   /** Unix time in milliseconds. */
   readonly since: number;
   readonly services: Services;
-  /** Whether the client is an importer; see {@link Visitor.isImporter}. */
+  /** Whether the client is an importer; see {@link TunneledClient.isImporter}. */
   readonly isImporter: boolean;
   /** Whether its commands must take effect in order. */
   readonly isOrdered: boolean;
@@ -104,7 +109,7 @@ export type Client = Subscriber & {
   readonly readYourWrites: ReadYourWrites;
   readonly written: WrittenShards;
   /** The client's blocked requests. */
-  readonly waits: Waits;
+  readonly waits: BlockingState;
   /** The CLIENT REPLY mode. Push messages are delivered regardless. */
   wantsReplies: "yes" | "no" | "not the next";
   /**
@@ -135,14 +140,14 @@ export type Client = Subscriber & {
 };
 
 /** A command that the client's node runs itself. */
-export type ClientCommand = Described & {
+export type ClientCommand = CommandInfo & {
   readonly serve: (client: Client, args: Args) => Reply | undefined | Promise<Reply>;
   /** For commands that reply with push messages: the messages, which `serve` sends. */
   readonly pushes?: ((client: Client, args: Args) => readonly Reply[]) | undefined;
   /** Whether the command is allowed while a RESP2 client is subscribed. */
   readonly isForSubscribers?: boolean | undefined;
   /** Whether later requests may start while this command's reply is pending. */
-  readonly isOvertaken?: boolean | undefined;
+  readonly isPipelined?: boolean | undefined;
   /** Whether the command runs immediately, even inside a transaction. */
   readonly isImmediate?: boolean | undefined;
 };
@@ -157,11 +162,11 @@ type Row = Pick<ClientCommand, "serve"> & Partial<ClientCommand>;
 
 /** The commands of one family, by name. */
 export function clientCommands(
-  group: Described["group"],
+  group: CommandInfo["group"],
   rows: Readonly<Record<string, readonly [arity: number, summary: string, row: Row]>>,
 ): ClientCommand[] {
   return Object.entries(rows).map(([name, [arity, summary, row]]) => {
-    const { keys, writes, parts, precheck, pushes, isForSubscribers, isOvertaken, isImmediate } =
+    const { keys, writes, parts, precheck, pushes, isForSubscribers, isPipelined, isImmediate } =
       row;
     const help = parts && helpOf(name, parts);
     const serve: ClientCommand["serve"] =
@@ -182,7 +187,7 @@ export function clientCommands(
       serve,
       pushes,
       isForSubscribers,
-      isOvertaken,
+      isPipelined,
       isImmediate,
     };
   });
@@ -195,5 +200,5 @@ export function retainedBytes(client: Client): number {
   const { name, library, transaction, watched } = client;
   const names = name.length + library.name.length + library.version.length;
   const keys = watched.reduce((sum, { key }) => sum + key.length, 0);
-  return names + (transaction?.bytes ?? 0) + keys + client.followedBytes;
+  return names + (transaction?.bytes ?? 0) + keys + client.subscribedBytes;
 }

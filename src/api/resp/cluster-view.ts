@@ -28,12 +28,14 @@ const everySlot = { lo: 0 as Slot, hi: (slotCount - 1) as Slot };
 const notReady = errorReply("CLUSTERDOWN This node does not know the cluster yet");
 
 /** A primary's slots. `nodes` lists the primary first, then nodes that replicate some of them. */
-type Part = { readonly slots: Range[]; readonly nodes: readonly NodeEndpoint[] };
+type NodeGroup = { readonly slots: Range[]; readonly nodes: readonly NodeEndpoint[] };
 
 export class ClusterView {
   readonly #options: ClusterViewOptions;
   /** The slots of the current generation, and what they were computed from. */
-  #own: { readonly map: ShardMap; readonly missed: string; readonly slots: string } | undefined;
+  #snapshot:
+    | { readonly map: ShardMap; readonly missed: string; readonly slots: string }
+    | undefined;
   #generation = 0;
   /** The generation in which each recent cursor was returned. */
   readonly #cursors = new Map<number, number>();
@@ -58,13 +60,14 @@ export class ClusterView {
   generation(): number {
     const { self, peers } = this.#options;
     const [map, missed] = [this.#options.map(), peers.missed()];
-    if (this.#own?.map === map && this.#own.missed === missed.join()) return this.#generation;
+    if (this.#snapshot?.map === map && this.#snapshot.missed === missed.join())
+      return this.#generation;
     const owners = [undefined, self, ...missed];
     const slots = JSON.stringify(
-      joined(map.shards.filter(({ primary }) => owners.includes(primary?.node))),
+      slotRanges(map.shards.filter(({ primary }) => owners.includes(primary?.node))),
     );
-    if (slots !== this.#own?.slots) this.#generation++;
-    this.#own = { map, missed: missed.join(), slots };
+    if (slots !== this.#snapshot?.slots) this.#generation++;
+    this.#snapshot = { map, missed: missed.join(), slots };
     return this.#generation;
   }
 
@@ -101,10 +104,10 @@ export class ClusterView {
 
   /** @param home the slot of a single-slot database */
   async slots(home?: Slot): Promise<Reply> {
-    const parts = await this.#parts(home);
+    const groups = await this.#groups(home);
     // Clients would accept an empty list and not try another node.
-    if (parts.length === 0) return notReady;
-    return parts.flatMap(({ slots, nodes }) =>
+    if (groups.length === 0) return notReady;
+    return groups.flatMap(({ slots, nodes }) =>
       slots.map(
         ({ lo, hi }): Reply => [lo, hi, ...nodes.map(({ id, host, port }) => [host, port, id])],
       ),
@@ -113,9 +116,9 @@ export class ClusterView {
 
   /** @param home as in {@link slots} */
   async shards(home?: Slot): Promise<Reply> {
-    const parts = await this.#parts(home);
-    if (parts.length === 0) return notReady;
-    return parts.map(({ slots, nodes }): Reply => {
+    const groups = await this.#groups(home);
+    if (groups.length === 0) return notReady;
+    return groups.map(({ slots, nodes }): Reply => {
       const members = nodes.map(({ id, host, port, isFailed }, at): Reply => {
         const entries: [Reply, Reply][] = [
           ["id", id],
@@ -138,19 +141,19 @@ export class ClusterView {
 
   /** The lines of CLUSTER NODES. @param home as in {@link slots} */
   async nodes(home?: Slot): Promise<Reply> {
-    const parts = await this.#parts(home);
+    const groups = await this.#groups(home);
     const map = this.#options.map();
     const lines: string[] = [];
     for (const { id, state } of map.nodes.values()) {
       const endpoint = this.#endpointOf(id);
       if (endpoint === undefined || state === "GONE") continue;
-      const part = parts.find(({ nodes }) => nodes.some((one) => one.id === endpoint.id));
-      const primary = part?.nodes[0]?.id ?? endpoint.id;
+      const group = groups.find(({ nodes }) => nodes.some((one) => one.id === endpoint.id));
+      const primary = group?.nodes[0]?.id ?? endpoint.id;
       const isPrimary = primary === endpoint.id;
       const role = `${isPrimary ? "master" : "slave"}${endpoint.isFailed ? ",fail" : ""}`;
       const flags = id === this.#options.self ? `myself,${role}` : role;
       const link = endpoint.isFailed ? "disconnected" : "connected";
-      const own = isPrimary ? (part?.slots ?? []) : [];
+      const own = isPrimary ? (group?.slots ?? []) : [];
       const bus = `${endpoint.host}:${endpoint.port}@${endpoint.port}`;
       const ranges = own.map(({ lo, hi }) => (lo === hi ? `${lo}` : `${lo}-${hi}`));
       const args = [
@@ -191,7 +194,7 @@ export class ClusterView {
   }
 
   /** All slots, grouped by owning node. */
-  async #parts(home: Slot | undefined): Promise<Part[]> {
+  async #groups(home: Slot | undefined): Promise<NodeGroup[]> {
     await this.#options.peers.awaitAddresses();
     const byOwner = new Map<NodeId, Shard[]>();
     for (const shard of this.#shards(home)) {
@@ -203,7 +206,10 @@ export class ClusterView {
       // Clients expect one role per node, and some fail if a node has two.
       const replicas = [...holders].filter((node) => !byOwner.has(node));
       const nodes = [owner, ...replicas].flatMap((node) => this.#endpointOf(node) ?? []);
-      return { slots: joined(shards), nodes: nodes.filter((one, at) => at === 0 || !one.isFailed) };
+      return {
+        slots: slotRanges(shards),
+        nodes: nodes.filter((one, at) => at === 0 || !one.isFailed),
+      };
     });
   }
 
@@ -240,7 +246,7 @@ function idOf(node: NodeId): string {
   return createHash("sha1").update(node).digest("hex");
 }
 
-function joined(shards: readonly Shard[]): Range[] {
+function slotRanges(shards: readonly Shard[]): Range[] {
   return merged(shards.map(({ slots }) => slots));
 }
 

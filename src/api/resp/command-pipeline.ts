@@ -31,23 +31,23 @@ import { isScript } from "./commands/scripting.js";
 import { mayMove, moveAcrossSlots } from "./cross-slot-moves.js";
 import { errorOf, type StepResponse } from "./data.js";
 import type { MaybeAsync } from "./maybe-async.js";
-import type { Facts } from "./namespace-facts.js";
+import type { NamespaceMeta } from "./namespace-meta.js";
 import { isNativeDelete, runNative } from "./plain.js";
-import type { Due } from "./replies-due.js";
-import { isUnorderedRead, mayJoin, refusalsOfOne, sharedLength } from "./shared-steps.js";
+import type { ReplyEntry } from "./reply-queue.js";
+import { isUnorderedRead, mayJoin, perCommandErrors, sharedLength } from "./shared-steps.js";
 import { type SlotCommand, SlotQueues } from "./slot-queues.js";
-import { runShares, type Share, sharesOf } from "./spread.js";
+import { groupBySlot, runPerSlot, type SlotKeys } from "./spread.js";
 
 /** The pipeline's interface to its connection. */
 export type Replies = {
   readonly logger: Logger;
   /** Reserves a reply queue entry for the current request. */
-  readonly open: (bytes?: number) => Due;
-  readonly openBefore: (due: Due, call: Call | undefined) => Due;
+  readonly open: (bytes?: number) => ReplyEntry;
+  readonly openBefore: (due: ReplyEntry, call: Call | undefined) => ReplyEntry;
   /** @param due undefined for the current request */
-  readonly complete: (due: Due | undefined, reply: Reply) => void;
+  readonly complete: (due: ReplyEntry | undefined, reply: Reply) => void;
   /** Whether there is buffer space to start a command, whose reply may be large. */
-  readonly hasRoomFor: (due: Due) => boolean;
+  readonly hasRoomFor: (due: ReplyEntry) => boolean;
   /** Whether commands that have not started should be dropped. */
   readonly isAborted: () => boolean;
   readonly destroy: () => void;
@@ -130,30 +130,36 @@ export class CommandPipeline {
     this.#parts.forwarder.send(run);
   }
 
-  #endRun(run: PendingRun, last: Due, ms: number): void {
+  #endRun(run: PendingRun, last: ReplyEntry, ms: number): void {
     const { openBefore, complete } = this.#replies;
-    const repeated: SlotCommand[] = [];
+    const retries: SlotCommand[] = [];
     const rest = run.finish(ms, {
       complete,
       open: (call) => openBefore(last, call),
       repeat: ({ request, slot, outcome, requestSeq, isRead, isKey }, args, due) => {
-        const one = slotCommand(request.candidate.command as ItemCommand, args, slot, false, isKey);
-        one.due = due;
-        one.repeats = outcome === "unknown" ? requestSeq : 0;
-        if (!isRead) one.repeatUntil = this.#now() + limits.defaultDeadlineMs;
-        repeated.push(one);
-        return one;
+        const entry = slotCommand(
+          request.candidate.command as ItemCommand,
+          args,
+          slot,
+          false,
+          isKey,
+        );
+        entry.due = due;
+        entry.repeats = outcome === "unknown" ? requestSeq : 0;
+        if (!isRead) entry.repeatUntil = this.#now() + limits.defaultDeadlineMs;
+        retries.push(entry);
+        return entry;
       },
       queues: this.#queues,
     });
     this.forwarded -= run.commands.length;
-    this.#queues.releaseAll(run.commands, repeated);
+    this.#queues.releaseAll(run.commands, retries);
     // The connection then flushes the queues.
     complete(last, rest);
   }
 
   /** Whether a node-level command has to wait for earlier data commands. */
-  holdsUp(command: Command, args: Args): boolean {
+  delays(command: Command, args: Args): boolean {
     if (!this.#client.isOrdered) return false;
     // Subscribers react by reading, perhaps from a replica or after a failover.
     // ⚑ publish-follows-writes
@@ -163,28 +169,28 @@ export class CommandPipeline {
 
   /** Runs a data command. Returns false if earlier ones must finish first. */
   run(command: ItemCommand, args: Args): boolean {
-    const facts = this.#facts();
+    const meta = this.#meta();
     const keys = keysOf(command, args);
-    const slot = facts.slotOf(keys[0] ?? emptyBytes);
-    if (keys.length > 1 && keys.some((key) => facts.slotOf(key) !== slot)) {
-      return this.#split(command, args, sharesOf(command, args, facts.slotOf));
+    const slot = meta.slotOf(keys[0] ?? emptyBytes);
+    if (keys.length > 1 && keys.some((key) => meta.slotOf(key) !== slot)) {
+      return this.#split(command, args, groupBySlot(command, args, meta.slotOf));
     }
     this.#repeats = slot === this.#lastSlot ? this.#repeats + 1 : 0;
     this.#lastSlot = slot;
     const key = keys.length === 1 && args.length <= joinedArgsMax ? keys[0] : undefined;
-    const joins = keys.length > 0 && this.#mayJoin(command, key, slot, facts);
+    const joins = keys.length > 0 && this.#mayJoin(command, key, slot, meta);
     if (!joins || this.#joined?.slot !== slot) this.#startJoined();
     if (joins) this.#parts.joins.prepare(this.#client, slot, key);
     if (this.#mustWait(slot)) return false;
-    const one = slotCommand(command, args, slot, this.#client.tracker?.cachesReads, false);
+    const entry = slotCommand(command, args, slot, this.#client.tracker?.cachesReads, false);
     if (this.#queues.isBusy(slot) || this.#mayBatchWithNext(slot)) {
-      one.due = this.#replies.open();
-      this.#queues.add(one);
+      entry.due = this.#replies.open();
+      this.#queues.add(entry);
     } else if (joins) {
-      one.due = this.#replies.open();
+      entry.due = this.#replies.open();
       this.#joined ??= { client: this.#client, slot, commands: [], started: this.#joinStarted };
-      this.#parts.joins.add(this.#joined, one);
-    } else this.#hold(slot, this.#start(one));
+      this.#parts.joins.add(this.#joined, entry);
+    } else this.#hold(slot, this.#start(entry));
     return true;
   }
 
@@ -199,8 +205,8 @@ export class CommandPipeline {
     this.#queues.flush();
   }
 
-  #facts(): Facts {
-    return this.#client.services.data.options.facts.of(this.#client.namespace);
+  #meta(): NamespaceMeta {
+    return this.#client.services.data.options.meta.of(this.#client.namespace);
   }
 
   #now(): number {
@@ -225,18 +231,18 @@ export class CommandPipeline {
     if (running !== undefined && this.#client.isOrdered) this.#queues.hold(slot, running);
   }
 
-  #split(command: ItemCommand, args: Args, shares: readonly Share[]): boolean {
+  #split(command: ItemCommand, args: Args, groups: readonly SlotKeys[]): boolean {
     this.#lastSlot = undefined;
     this.#startJoined();
-    if (shares.some(({ slot }) => this.#mustWait(slot))) return false;
-    if (mayMove(this.#client, command, this.#facts())) return this.#move(command, args, shares);
+    if (groups.some(({ slot }) => this.#mustWait(slot))) return false;
+    if (mayMove(this.#client, command, this.#meta())) return this.#move(command, args, groups);
     const { kind, namespace, tracker, services, isOrdered } = this.#client;
     const { open, complete, logger } = this.#replies;
     const isTracked = tracker?.cachesReads;
     const parts: SlotCommand[] = [];
-    let due: Due | undefined;
-    const runPart = (own: Args, slot: Slot): MaybeAsync<Reply> => {
-      const part = slotCommand(command, own, slot, isTracked, true);
+    let due: ReplyEntry | undefined;
+    const runPart = (partArgs: Args, slot: Slot): MaybeAsync<Reply> => {
+      const part = slotCommand(command, partArgs, slot, isTracked, true);
       part.due = due;
       parts.push(part);
       if (due !== undefined && this.#reserved.delete(slot)) this.#replies.wake();
@@ -246,7 +252,7 @@ export class CommandPipeline {
     try {
       if (kind === "proxy" && command.spread !== undefined) {
         services.data.checkArguments(namespace, command, args);
-        reply = runShares(command, args, shares, runPart);
+        reply = runPerSlot(command, args, groups, runPart);
       }
     } catch (error) {
       reply = failureReply(error, command.name, logger);
@@ -257,43 +263,48 @@ export class CommandPipeline {
     }
     due = open();
     for (const part of parts) part.due = due;
-    if (isOrdered) for (const { slot } of shares.slice(parts.length)) this.#reserved.add(slot);
-    const finish = (whole: Reply): void => {
-      for (const { slot } of shares.slice(parts.length)) this.#reserved.delete(slot);
-      complete(due, whole);
+    if (isOrdered) for (const { slot } of groups.slice(parts.length)) this.#reserved.add(slot);
+    const finish = (merged: Reply): void => {
+      for (const { slot } of groups.slice(parts.length)) this.#reserved.delete(slot);
+      complete(due, merged);
     };
     reply.then(finish).catch(this.#abandon);
     return true;
   }
 
-  #move(command: ItemCommand, args: Args, shares: readonly Share[]): boolean {
-    if (shares.some(({ slot }) => this.#queues.isBusy(slot))) return false;
+  #move(command: ItemCommand, args: Args, groups: readonly SlotKeys[]): boolean {
+    if (groups.some(({ slot }) => this.#queues.isBusy(slot))) return false;
     const { open, complete, logger } = this.#replies;
     const due = open();
     const running = moveAcrossSlots(this.#client, command, args)
       .catch((error: unknown) => failureReply(error, command.name, logger))
       .then((reply) => complete(due, reply));
-    for (const { slot } of shares) this.#hold(slot, running);
+    for (const { slot } of groups) this.#hold(slot, running);
     return true;
   }
 
   #runPart(part: SlotCommand): MaybeAsync<Reply> {
-    let early: Reply | undefined;
+    let syncReply: Reply | undefined;
     part.resolve = (reply) => {
-      early = reply;
+      syncReply = reply;
     };
     if (this.#queues.isBusy(part.slot)) this.#queues.add(part);
     else this.#hold(part.slot, this.#start(part));
-    if (early !== undefined) return early;
+    if (syncReply !== undefined) return syncReply;
     return new Promise((resolve) => {
       part.resolve = resolve;
     });
   }
 
   /** @param key undefined means that the command may not share a step with other connections */
-  #mayJoin(command: ItemCommand, key: Uint8Array | undefined, slot: Slot, facts: Facts): boolean {
+  #mayJoin(
+    command: ItemCommand,
+    key: Uint8Array | undefined,
+    slot: Slot,
+    meta: NamespaceMeta,
+  ): boolean {
     const client = this.#client;
-    if (!mayJoin(command, facts) || !this.#client.isOrdered) return false;
+    if (!mayJoin(command, meta) || !this.#client.isOrdered) return false;
     if (this.#queues.isBusy(slot) || this.#mustWait(slot)) return false;
     if (client.tracker !== undefined || client.isImporter) return false;
     if (this.#joined?.slot === slot) return this.#isLocal(slot);
@@ -310,23 +321,23 @@ export class CommandPipeline {
 
   readonly #joinStarted = ({ slot, commands }: Member, step: JoinedStep): void => {
     this.#joined = undefined;
-    const { answer, from, isApplied } = step;
+    const { response, from, isApplied } = step;
     const queue: SlotCommand[] = [];
     const finish = (ended: StepResponse): void =>
       this.#completeShared(commands, ended, queue, from);
-    if (!(answer instanceof Promise)) {
-      finish(answer);
+    if (!(response instanceof Promise)) {
+      finish(response);
       if (queue.length > 0) this.#queues.hold(slot, Promise.resolve(), queue);
     } else if (isApplied) {
       // Later commands have started, so these must not run again.
       this.#awaitReplicas(
-        answer.then((ended) => this.#completeShared(commands, ended, undefined, from)),
+        response.then((ended) => this.#completeShared(commands, ended, undefined, from)),
       );
-    } else this.#queues.hold(slot, answer.then(finish), queue);
+    } else this.#queues.hold(slot, response.then(finish), queue);
   };
 
   #startQueued(queue: SlotCommand[]): Promise<unknown> | undefined {
-    const [client, facts, first] = [this.#client, this.#facts(), queue[0] as SlotCommand];
+    const [client, meta, first] = [this.#client, this.#meta(), queue[0] as SlotCommand];
     const isAborted = this.#replies.isAborted();
     // A forwarded write has already started, so it is retried until its deadline.
     if (
@@ -337,50 +348,53 @@ export class CommandPipeline {
       return undefined;
     }
     if (isAborted) return this.#start(queue.shift() as SlotCommand);
-    if (isUnorderedRead(first, client, facts)) {
-      const end = queue.findIndex((one) => one.isPaused || !isUnorderedRead(one, client, facts));
+    if (isUnorderedRead(first, client, meta)) {
+      const end = queue.findIndex(
+        (entry) => entry.isPaused || !isUnorderedRead(entry, client, meta),
+      );
       return Promise.all(
-        queue.splice(0, end < 0 ? queue.length : end).map((one) => this.#start(one)),
+        queue.splice(0, end < 0 ? queue.length : end).map((entry) => this.#start(entry)),
       );
     }
     const isShared = queue.length > 1 && client.kind === "proxy" && !this.#isLocal(first.slot);
-    const commands = queue.splice(0, isShared ? sharedLength(queue, client, facts) : 1);
+    const commands = queue.splice(0, isShared ? sharedLength(queue, client, meta) : 1);
     if (commands.length === 1) return this.#start(first);
     const [key = emptyBytes] = keysOf(first.command, first.args);
     const response = client.services.data.step(client, key, {
       work: { kind: "pipeline", commands: commands.map(({ args }) => args) },
       isRead: first.command.writes !== true,
-      keeps: first.isTracked,
+      isCached: first.isTracked,
     });
     return Promise.resolve(response).then((ended) => this.#completeShared(commands, ended, queue));
   }
 
   /** Starts one command. Returns a promise if it may still be evaluated, or evaluated again. */
-  #start(one: SlotCommand): Promise<void> | undefined {
-    const { command, slot } = one;
-    const facts = this.#facts();
+  #start(entry: SlotCommand): Promise<void> | undefined {
+    const { command, slot } = entry;
+    const meta = this.#meta();
     const { primaryOf, writesInWait } = this.#client.services.data.options;
     const before = writesInWait();
     const wasLocal = this.#isLocal(slot);
     let reply: MaybeAsync<Reply>;
     try {
-      reply = this.#execute(one, wasLocal);
+      reply = this.#execute(entry, wasLocal);
     } catch (error) {
       reply = failureReply(error, command.name, this.#replies.logger);
     }
     if (!(reply instanceof Promise)) {
-      this.#complete(one, reply);
+      this.#complete(entry, reply);
       return undefined;
     }
-    if (!one.isPart) one.due ??= this.#replies.open();
+    if (!entry.isPart) entry.due ??= this.#replies.open();
     const running = reply.then(
-      (late) => this.#complete(one, late),
-      (error) => this.#complete(one, failureReply(error, command.name, this.#replies.logger)),
+      (result) => this.#complete(entry, result),
+      (error) => this.#complete(entry, failureReply(error, command.name, this.#replies.logger)),
     );
     // ⚑ repeatable-holds-slot
-    const isRepeatable = command.writes !== true || !!one.repeats || isNativeDelete(command, facts);
-    if (isRepeatable || !wasLocal || facts.isUnused || facts.isRelayed) return running;
-    if (facts.config.writePolicy !== "cache") return running;
+    const isRepeatable =
+      command.writes !== true || !!entry.repeats || isNativeDelete(command, meta);
+    if (isRepeatable || !wasLocal || meta.isUnused || meta.isRelayed) return running;
+    if (meta.config.writePolicy !== "cache") return running;
     // It may be waiting for the lease, for eviction or for a long operation.
     if (writesInWait() !== before || primaryOf(slot)?.mayServe() !== true) return running;
     this.#awaitReplicas(running);
@@ -397,20 +411,20 @@ export class CommandPipeline {
     if (--this.#unacknowledged === 0) this.#replies.wake();
   };
 
-  #execute(one: SlotCommand, isLocal: boolean): MaybeAsync<Reply> {
+  #execute(entry: SlotCommand, isLocal: boolean): MaybeAsync<Reply> {
     const { batch, forwarder } = this.#parts;
     // An unsplit command on a local slot has been offered to the batch already.
-    if (one.repeats !== undefined || (isLocal && !one.isPart)) return this.#request(one);
-    if (isLocal) return batch.serveOne(this.#client, one.args) ?? this.#request(one);
-    const run = batch.runOf(this.#client, one.args, one.slot);
-    if (run === undefined) return this.#request(one);
+    if (entry.repeats !== undefined || (isLocal && !entry.isPart)) return this.#request(entry);
+    if (isLocal) return batch.serveOne(this.#client, entry.args) ?? this.#request(entry);
+    const run = batch.runOf(this.#client, entry.args, entry.slot);
+    if (run === undefined) return this.#request(entry);
     forwarder.send(run);
     return new Promise<number>((resolve) => {
       run.ended = resolve;
     }).then(() => {
       const [sent] = run.commands;
-      one.repeats = sent?.outcome === "unknown" ? sent.requestSeq : 0;
-      return run.finishOne() ?? this.#request(one);
+      entry.repeats = sent?.outcome === "unknown" ? sent.requestSeq : 0;
+      return run.finishOne() ?? this.#request(entry);
     });
   }
 
@@ -424,7 +438,7 @@ export class CommandPipeline {
         repeats: { clientId, requestSeq: repeats, ackedUpTo },
       });
     }
-    const native = isPart ? undefined : runNative(client, command, args, this.#facts());
+    const native = isPart ? undefined : runNative(client, command, args, this.#meta());
     return native !== undefined ? native : data.run(client, command, args, { isTracked });
   }
 
@@ -437,16 +451,16 @@ export class CommandPipeline {
   ): void {
     let done = 0;
     if (!("kind" in response)) {
-      for (const one of commands.slice(0, response.replies.length - from)) {
-        this.#complete(one, response.replies[from + done++] ?? null);
+      for (const entry of commands.slice(0, response.replies.length - from)) {
+        this.#complete(entry, response.replies[from + done++] ?? null);
       }
       // After a step ends early, avoid sending many more commands than it can run.
       const next = commands[done];
       if (next !== undefined) next.sharedMax = Math.max(1, 4 * done);
-    } else if (queue !== undefined && refusalsOfOne.has(response.code)) {
-      for (const one of commands) one.sharedMax = 1;
+    } else if (queue !== undefined && perCommandErrors.has(response.code)) {
+      for (const entry of commands) entry.sharedMax = 1;
     } else {
-      for (const one of commands) this.#complete(one, response);
+      for (const entry of commands) this.#complete(entry, response);
       return;
     }
     if (done < commands.length) queue?.unshift(...commands.slice(done));
@@ -497,5 +511,5 @@ function isStateless({ name }: Command, args: Args): boolean {
 function followsWrites(command: Command, client: Client): boolean {
   if (command.name === "wait" || command.name === "waitaof") return true;
   if (command.name !== "exec") return command.group === "pubsub" || isScript(command);
-  return client.transaction?.queued.some((one) => followsWrites(one.command, client)) === true;
+  return client.transaction?.queued.some((entry) => followsWrites(entry.command, client)) === true;
 }

@@ -2,7 +2,7 @@
 // from its start on this node until its reply is available there. Hot path: bench:mix.
 
 import { performance } from "node:perf_hooks";
-import type { Described } from "../../redis/commands/command.js";
+import type { CommandInfo } from "../../redis/commands/command.js";
 import { type Args, textOf } from "../../redis/types/args.js";
 import type { ErrorReply, Reply } from "../../resp/reply.js";
 import type { Database } from "./databases.js";
@@ -13,7 +13,7 @@ export type CommandCounts = { calls: number; us: number; rejected: number; faile
 
 /** A running command. */
 export type Call = {
-  readonly command: Described;
+  readonly command: CommandInfo;
   readonly args: Args;
   readonly client: {
     readonly kind: "cluster" | "proxy";
@@ -35,7 +35,7 @@ export type Call = {
 /** A call in the client's current database that began `ms` milliseconds ago. */
 export function callOf(
   client: Call["client"] & Database,
-  command: Described,
+  command: CommandInfo,
   args: Args,
   ms = 0,
 ): Call {
@@ -105,22 +105,22 @@ export class CommandStats {
 
   /** Passes a call to MONITOR, the log of rejections and the slow log. */
   observe(call: Call, ms: number, error?: ErrorReply): void {
-    const { command, args, client, namespace: own } = call;
+    const { command, args, client, namespace: selected } = call;
     if (!this.monitors.isEmpty) this.monitors.show(call);
     // Redis Cluster rejects cross-slot requests, too.
     if (error !== undefined && !(client.kind === "cluster" && error.text.startsWith("CROSSSLOT"))) {
-      this.#rejections.note(error, { command: command.name, namespace: own });
+      this.#rejections.note(error, { command: command.name, namespace: selected });
     }
     if (!this.isSlow(ms) || command.name === "exec") return;
     const { address, name } = client;
     // If the client has no role in the selected database, hide the entry from that database's
     // users.
-    const namespace = client.may("read", own) ? own : undefined;
+    const namespace = client.may("read", selected) ? selected : undefined;
     this.slow.unshift({
       id: this.#nextId++,
       time: Math.floor(Date.now() / 1000),
       us: Math.round(1000 * ms),
-      args: retainedOf(command, args),
+      args: loggedArgs(command, args),
       address,
       name,
       namespace,
@@ -129,7 +129,7 @@ export class CommandStats {
   }
 
   /** Records a request that was rejected before it ran. */
-  rejected(command: Described | undefined, reply: ErrorReply): void {
+  rejected(command: CommandInfo | undefined, reply: ErrorReply): void {
     if (command !== undefined) this.#countsOf(command.name).rejected++;
     this.#recordError(reply);
     this.#rejections.note(reply, { command: command?.name });
@@ -171,7 +171,7 @@ function errorTextOf(reply: Reply): string | undefined {
 }
 
 /** The name as `command|subcommand`. Unknown commands never run, so the set of names is bounded. */
-export function callName({ name, parts }: Described, args: Args): string {
+export function callName({ name, parts }: CommandInfo, args: Args): string {
   const second = args[1];
   return parts === undefined || second === undefined
     ? name
@@ -179,7 +179,7 @@ export function callName({ name, parts }: Described, args: Args): string {
 }
 
 /** Returns truncated copies of the arguments for the log, omitting possible secrets. */
-function retainedOf({ name }: Described, args: Args): string[] {
+function loggedArgs({ name }: CommandInfo, args: Args): string[] {
   const count = args.length > argsMax ? argsMax - 1 : args.length;
   const retained = args.slice(0, count).map((arg, at) => {
     if (isSecret(name, args, at)) return "(redacted)";

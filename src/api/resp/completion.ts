@@ -7,7 +7,7 @@ import type { ErrorCode } from "../../model/cache-error.js";
 import type { ReplyFence } from "../../model/data-request.js";
 import type { Sequence, ShardId, Slot } from "../../model/ids.js";
 import { noSequence } from "../../model/sequence.js";
-import type { Described } from "../../redis/commands/command.js";
+import type { CommandInfo } from "../../redis/commands/command.js";
 import type { StepResult } from "../../redis/steps.js";
 import type { Args } from "../../redis/types/args.js";
 import { type ErrorReply, isError, type Reply } from "../../resp/reply.js";
@@ -34,7 +34,7 @@ export type SentRequest = {
   readonly isRead: boolean;
   /** The keys that it may change; undefined if its result lists those that it did change. */
   readonly written: Args | undefined;
-  readonly onResponse?: ReturnType<Tracking["sends"]> | undefined;
+  readonly onResponse?: ReturnType<Tracking["beginRequest"]> | undefined;
   /** Receives each script's deferred messages, with the script's position in the step. */
   readonly defer?: ((at: number, publish: () => void) => void) | undefined;
 };
@@ -42,7 +42,7 @@ export type SentRequest = {
 type Effects = Pick<StepResult, "isChanged" | "seen" | "events" | "messages">;
 
 /** A command's calls in the current batch, and how many of them were part of a transaction. */
-export type Tally = { readonly command: Described; calls: number; queued: number };
+export type Tally = { readonly command: CommandInfo; calls: number; queued: number };
 
 type CompletionParts = {
   readonly stats: CommandStats;
@@ -130,7 +130,7 @@ export class Completion {
   }
 
   #meter(
-    { operation }: Described,
+    { operation }: CommandInfo,
     namespace: string,
     calls: number,
     ms: number,

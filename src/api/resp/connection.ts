@@ -16,7 +16,7 @@ import { ProtocolError, RequestParser } from "../../resp/request-parser.js";
 import type { AccessGuard, Caller } from "../admission/guard.js";
 import type { RateLimiter, RateLimiters } from "../admission/rate-limiter.js";
 import type { TurnShare } from "../admission/turn-share.js";
-import { failureReply, notSignedIn, rateLimitError, refusalOf } from "./admission.js";
+import { failureReply, noAuthError, rateLimitError, refusalOf } from "./admission.js";
 import {
   type Client,
   type Command,
@@ -33,12 +33,12 @@ import { errorOf } from "./data.js";
 import type { Viewer } from "./peers.js";
 import { denialOf, readsAnyDatabase } from "./permissions.js";
 import { applyCaching } from "./push/tracking.js";
-import { type Due, RepliesDue } from "./replies-due.js";
+import { type ReplyEntry, ReplyQueue } from "./reply-queue.js";
 import { mayQueue, ScriptPipeline } from "./script-pipeline.js";
 import { enqueue } from "./transaction-check.js";
 import { recordFailedWatch } from "./transaction-watch.js";
-import { Waits } from "./waiting.js";
-import { callerOn, hasRoomForMore, takeLeave, type Visitor, type Wire } from "./wire.js";
+import { BlockingState } from "./waiting.js";
+import { callerOn, canReadAhead, closeGracefully, type TunneledClient, type Wire } from "./wire.js";
 
 /** The dependencies of one client connection. */
 export type ConnectionOptions = {
@@ -47,7 +47,7 @@ export type ConnectionOptions = {
   readonly localAddress: string;
   readonly services: Services;
   /** For a listener that has already authenticated its client. */
-  readonly visitor?: Visitor | undefined;
+  readonly tunnel?: TunneledClient | undefined;
 };
 
 /** Dependencies shared by all connections of a node. */
@@ -64,13 +64,13 @@ export type SharedParts = PipelineParts & {
 };
 
 /** A turn's replies are sent in chunks of about this size. */
-const pieceBytes = 256 * 1024;
+const chunkBytes = 256 * 1024;
 /** No new request starts while running requests and queued replies exceed this many bytes. */
-const owedBytesMax = 8 * 1024 * 1024;
+const pendingBytesMax = 8 * 1024 * 1024;
 /** The limits while writes are throttled. Only a request that has started can miss its deadline. */
 const throttledMax = { bytes: 128 * 1024, requests: 256 };
 /** With this many pending replies, a command such as PUBLISH blocks later requests. */
-const overtakenMax = 256;
+const overlappedMax = 256;
 
 export class Connection extends ClientState implements Client, Holder {
   readonly id: number;
@@ -82,58 +82,58 @@ export class Connection extends ClientState implements Client, Holder {
   database: number;
   namespace: string;
   caller: Caller | undefined;
-  readonly #firstCaller: Caller | undefined;
+  readonly #initialCaller: Caller | undefined;
   /** The namespaces that the caller could read at the last check; undefined means all. */
   #readable: NamespaceView | undefined;
-  readonly waits: Waits;
+  readonly waits: BlockingState;
   slotsGeneration: number;
   /** The number of input chunks received. */
   arrivals = 0;
   heldBytes = 0;
-  readonly isBrief: boolean;
+  readonly isOneShot: boolean;
   readonly isImporter: boolean;
   readonly isOrdered: boolean;
-  readonly #isVisitor: boolean;
+  readonly #isTunneled: boolean;
   readonly #options: SharedParts;
   readonly #socket: Wire;
   #rateLimiter: RateLimiter | undefined;
   readonly #parser = new RequestParser();
-  readonly #due = new RepliesDue(() => this.#wake());
+  readonly #output = new ReplyQueue(() => this.#wake());
   /** Created for the first data command that cannot reply immediately. */
   #pipeline: CommandPipeline | undefined;
   #scripts: ScriptPipeline | undefined;
   /** The request being started, until it has a reply or a position in the reply queue. */
   #call: Call | undefined;
   /** The reply bytes produced by local shards since reading began. */
-  #fresh = 0;
+  #producedBytes = 0;
   /** Whether a request has to end before the next one begins. */
   #isBlocked = false;
   /** Whether the parser's current request has yet to start. */
-  #isHeld = false;
+  #isDeferred = false;
   /** Whether reading is paused until a reply arrives or the client drains some output. */
   #isStopped = false;
   #isPaused = false;
   #isFull = false;
   /** Whether the connection is yielding to other clients. */
   #isYielding = false;
-  #isAwake = false;
+  #isWakePending = false;
   #isEnding = false;
   #hasEnded = false;
   #isClosed = false;
   #isAborted = false;
-  #hasSentAll = false;
+  #isInputEnded = false;
   /** Whether the client has suppressed the reply to the current request. */
   #isSkipped = false;
   /** While set, push messages are inserted ahead of this request's reply. */
-  #answering: Due | undefined;
+  #replyingTo: ReplyEntry | undefined;
   /** Bytes retained for this connection's commands; see {@link retainedBytes}. */
   #retained = 0;
   /** The bytes that arrived while reading was stopped. */
-  readonly #late: Uint8Array[] = [];
+  readonly #backlog: Uint8Array[] = [];
 
   constructor(socket: Wire, options: ConnectionOptions, shared: SharedParts) {
     super();
-    const { id, kind, localAddress, services, visitor } = options;
+    const { id, kind, localAddress, services, tunnel } = options;
     const { guard, limiters } = shared;
     this.#options = shared;
     this.#socket = socket;
@@ -142,24 +142,24 @@ export class Connection extends ClientState implements Client, Holder {
     this.localAddress = localAddress;
     this.services = services;
     this.slotsGeneration = kind === "cluster" ? services.cluster.generation() : 0;
-    this.waits = new Waits(`${services.data.options.processName}-${id}`);
+    this.waits = new BlockingState(`${services.data.options.processName}-${id}`);
     this.address = `${socket.remoteAddress}:${socket.remotePort}`;
-    this.database = visitor?.database ?? 0;
-    this.namespace = visitor?.namespace ?? services.databases.namespaceOf(0) ?? "";
-    this.isImporter = visitor?.isImporter ?? false;
-    this.isOrdered = visitor?.isUnordered !== true;
-    this.#isVisitor = visitor !== undefined;
-    this.isBrief = visitor?.isBrief ?? false;
-    this.caller = visitor?.caller ?? callerOn(socket, guard);
-    this.#firstCaller = this.caller;
+    this.database = tunnel?.database ?? 0;
+    this.namespace = tunnel?.namespace ?? services.databases.namespaceOf(0) ?? "";
+    this.isImporter = tunnel?.isImporter ?? false;
+    this.isOrdered = tunnel?.isUnordered !== true;
+    this.#isTunneled = tunnel !== undefined;
+    this.isOneShot = tunnel?.isOneShot ?? false;
+    this.caller = tunnel?.caller ?? callerOn(socket, guard);
+    this.#initialCaller = this.caller;
     this.recheckAccess();
     this.#parser.isTrusted = this.caller !== undefined;
     this.#rateLimiter =
-      visitor === undefined ? limiters.open(this.caller?.name) : visitor.rateLimiter;
-    if (socket.borrow === undefined) socket.on("data", (chunk) => this.#take(chunk));
+      tunnel === undefined ? limiters.open(this.caller?.name) : tunnel.rateLimiter;
+    if (socket.borrow === undefined) socket.on("data", (chunk) => this.#onData(chunk));
     else socket.borrow((bytes, length) => this.#borrow(bytes, length));
     socket.on("end", () => {
-      this.#hasSentAll = true;
+      this.#isInputEnded = true;
       this.#endIfDone();
     });
     socket.on("drain", () => {
@@ -170,7 +170,7 @@ export class Connection extends ClientState implements Client, Holder {
 
   /** Whether a request has started and has no reply yet. */
   get isRunning(): boolean {
-    return this.#due.firstPending() !== undefined;
+    return this.#output.firstPending() !== undefined;
   }
 
   signIn(name: string | undefined, token: string): ErrorReply | undefined {
@@ -178,7 +178,7 @@ export class Connection extends ClientState implements Client, Holder {
     const user = name === "default" ? undefined : name;
     const address = this.#socket.remoteAddress ?? "";
     try {
-      this.#become(this.#options.guard.authenticate({ address, user, token }));
+      this.#setCaller(this.#options.guard.authenticate({ address, user, token }));
       return undefined;
     } catch (error) {
       if (!(error instanceof CacheError)) throw error;
@@ -187,10 +187,10 @@ export class Connection extends ClientState implements Client, Holder {
   }
 
   signOut(): void {
-    this.#become(this.#firstCaller);
+    this.#setCaller(this.#initialCaller);
   }
 
-  #become(caller: Caller | undefined): void {
+  #setCaller(caller: Caller | undefined): void {
     if (caller?.name !== this.caller?.name)
       this.#rateLimiter = this.#options.limiters.open(caller?.name);
     this.caller = caller;
@@ -207,28 +207,28 @@ export class Connection extends ClientState implements Client, Holder {
     if ((this.isSubscriber || this.tracker !== undefined) && !readsAnyDatabase(this)) this.end();
     if (this.caller === undefined || !this.may("see")) return;
     const readable = this.#options.guard.view(this.caller, "read");
-    if (readable !== this.#readable) this.tracker?.forget(null);
+    if (readable !== this.#readable) this.tracker?.invalidate(null);
     this.#readable = readable;
   }
 
   push(message: Reply, kind?: "invalidation"): void {
     if (this.#isEnding) return;
     // An importer caches no reply, and each of its PONGs must follow all earlier changes.
-    const before = this.#answering ?? (this.isImporter ? this.#due.firstPending() : undefined);
-    if (before !== undefined) this.#due.complete(this.#due.openBefore(before), message);
-    else if (kind === "invalidation") this.#due.pushInvalidation(message, this.version);
-    else this.#due.push(message, this.version);
+    const before = this.#replyingTo ?? (this.isImporter ? this.#output.firstPending() : undefined);
+    if (before !== undefined) this.#output.complete(this.#output.openBefore(before), message);
+    else if (kind === "invalidation") this.#output.pushInvalidation(message, this.version);
+    else this.#output.push(message, this.version);
     // The change may come from a later command, and so affect the replies in between.
-    if (this.#answering && !this.#due.isLast(this.#answering))
-      this.#due.push(message, this.version);
-    const unread = this.#socket.writableLength + this.#due.bytes;
+    if (this.#replyingTo && !this.#output.isLast(this.#replyingTo))
+      this.#output.push(message, this.version);
+    const unread = this.#socket.writableLength + this.#output.bytes;
     if (unread > limits.respUnreadBytesMax) {
       this.cut(`subscriber output buffer limit exceeded (${unread} bytes unread)`);
     } else this.#wake();
   }
 
   received(bytes: number): void {
-    this.#fresh += bytes;
+    this.#producedBytes += bytes;
   }
 
   isVisibleTo(viewer: Viewer): boolean {
@@ -248,7 +248,7 @@ export class Connection extends ClientState implements Client, Holder {
   }
 
   denial(action: Action, namespace?: string): ErrorReply | undefined {
-    if (this.caller === undefined) return errorReply(notSignedIn);
+    if (this.caller === undefined) return errorReply(noAuthError);
     const denied = this.#options.guard.mayDo(this.caller, action, namespace);
     return denied && errorOf(denied);
   }
@@ -275,22 +275,22 @@ export class Connection extends ClientState implements Client, Holder {
   /** The socket has closed. As in Redis, the commands that were received still run. */
   closed(): void {
     this.#isClosed = true;
-    this.#hasSentAll = true;
+    this.#isInputEnded = true;
     this.#isFull = false;
     this.#pipeline?.flushAll();
     // ⚑ received-commands-run
-    const mayFinish = !this.#isVisitor;
+    const mayFinish = !this.#isTunneled;
     if (!mayFinish) this.destroy();
     this.#endIfDone();
     this.#send();
-    if (this.#isEnding && (this.#isAborted || this.#due.length === 0)) return;
+    if (this.#isEnding && (this.#isAborted || this.#output.length === 0)) return;
     // Commands run any later could overwrite what the client sends after reconnecting.
     setTimeout(() => this.destroy(), limits.defaultDeadlineMs).unref();
     this.#wake();
   }
 
   #unsubscribe(): void {
-    this.services.pubsub.leaveAll(this);
+    this.services.pubsub.unsubscribeAll(this);
     this.services.stats.monitors.remove(this);
     if (this.tracker !== undefined) this.services.tracking.end(this.tracker);
   }
@@ -300,7 +300,7 @@ export class Connection extends ClientState implements Client, Holder {
    */
   #borrow(bytes: Buffer, length: number): void {
     if (this.#isEnding || this.#isStopped || !this.#parser.isEmpty) {
-      this.#take(new Uint8Array(bytes.subarray(0, length)));
+      this.#onData(new Uint8Array(bytes.subarray(0, length)));
       return;
     }
     this.arrivals++;
@@ -309,16 +309,16 @@ export class Connection extends ClientState implements Client, Holder {
     this.#read();
   }
 
-  #take(chunk: Uint8Array): void {
+  #onData(chunk: Uint8Array): void {
     if (this.#isEnding) return;
     this.arrivals++;
     this.#options.traffic.bytesIn += chunk.length;
     // The parser must finish its requests before it gets more input. Most pauses are so short that
     // nothing else arrives.
     if (this.#isStopped) {
-      this.#late.push(chunk);
+      this.#backlog.push(chunk);
       // A disconnect is detected only while the socket is read.
-      if (this.waits.isWaiting && hasRoomForMore(this.#late)) return;
+      if (this.waits.isWaiting && canReadAhead(this.#backlog)) return;
       this.#isPaused = true;
       this.#socket.pause();
       return;
@@ -330,8 +330,8 @@ export class Connection extends ClientState implements Client, Holder {
   /** Runs requests until one is incomplete, or something has to be awaited. */
   #read(): void {
     this.#options.writer.version = this.version;
-    this.#fresh = 0;
-    if (this.database > 0) this.namespace = this.services.databases.present(this);
+    this.#producedBytes = 0;
+    if (this.database > 0) this.namespace = this.services.databases.currentNamespace(this);
     if (this.#options.share.isSpent) this.#yield();
     try {
       this.#isStopped = !this.#runAll();
@@ -344,7 +344,7 @@ export class Connection extends ClientState implements Client, Holder {
     this.#pipeline?.flush();
     if (this.#isStopped) this.#parser.own();
     else this.#parser.rest();
-    if (this.#hasSentAll) this.#endIfDone();
+    if (this.#isInputEnded) this.#endIfDone();
     this.#send();
     if (!this.#isPaused || this.#isStopped) return;
     this.#isPaused = false;
@@ -360,18 +360,18 @@ export class Connection extends ClientState implements Client, Holder {
   #runAll(): boolean {
     const { writer, share } = this.#options;
     while (this.#mayContinue()) {
-      if (!this.#isHeld && this.#runBatch()) {
-        if (this.#parser.isEmpty && this.#late.length === 0) return true;
-        if (writer.length > pieceBytes) this.#send();
+      if (!this.#isDeferred && this.#runBatch()) {
+        if (this.#parser.isEmpty && this.#backlog.length === 0) return true;
+        if (writer.length > chunkBytes) this.#send();
         if (share.isSpent) this.#yield();
         continue;
       }
-      if (!this.#isHeld && !this.#next()) return true;
-      this.#isHeld = !this.#begin();
-      if (this.#isHeld) return false;
+      if (!this.#isDeferred && !this.#next()) return true;
+      this.#isDeferred = !this.#begin();
+      if (this.#isDeferred) return false;
       this.#isSkipped = this.wantsReplies === "not the next";
       if (this.#isSkipped) this.wantsReplies = "yes";
-      if (writer.length > pieceBytes) this.#send();
+      if (writer.length > chunkBytes) this.#send();
       if (!this.#parser.isEmpty && share.isSpent) this.#yield();
     }
     return false;
@@ -390,7 +390,7 @@ export class Connection extends ClientState implements Client, Holder {
   /** Parses the next request from the buffered input. */
   #next(): boolean {
     while (!this.#parser.next()) {
-      const chunk = this.#late.shift();
+      const chunk = this.#backlog.shift();
       if (chunk === undefined) return false;
       this.#parser.push(chunk);
     }
@@ -399,9 +399,9 @@ export class Connection extends ClientState implements Client, Holder {
 
   #mayContinue(): boolean {
     if (this.#isEnding || this.#isFull || this.#isBlocked || this.#isYielding) return false;
-    if (this.#due.bytes + this.#fresh > owedBytesMax) return false;
-    const { bytes } = this.#due;
-    const length = this.#due.length + (this.#pipeline?.forwarded ?? 0);
+    if (this.#output.bytes + this.#producedBytes > pendingBytesMax) return false;
+    const { bytes } = this.#output;
+    const length = this.#output.length + (this.#pipeline?.forwarded ?? 0);
     if (length < throttledMax.requests && bytes < throttledMax.bytes) return true;
     return length < limits.sessionOperationsMax && !this.services.data.options.isThrottled();
   }
@@ -411,7 +411,8 @@ export class Connection extends ClientState implements Client, Holder {
     if (!this.#parser.isBetween || this.transaction !== undefined) return false;
     if (this.#isSkipped || this.wantsReplies !== "yes") return false;
     if ((this.version === 2 && this.isSubscriber) || this.services.stats.timesAll) return false;
-    const earlier = this.#due.length > 0 || this.#pipeline?.isBusy ? this.#commands() : undefined;
+    const earlier =
+      this.#output.length > 0 || this.#pipeline?.isBusy ? this.#commands() : undefined;
     if (earlier?.isJoining || this.#scripts?.inFlight) return false;
     const served = this.#options.batch.serve(this.#parser, this, this.#rateLimiter, earlier);
     if (typeof served !== "boolean") this.#commands().forward(served);
@@ -423,33 +424,33 @@ export class Connection extends ClientState implements Client, Holder {
     const { index } = this.#options;
     const parser = this.#parser;
     if (parser.refusal !== undefined) {
-      this.#refuse(undefined, parser.refusal);
+      this.#reject(undefined, parser.refusal);
       return true;
     }
     const command = index.find(parser.bytes, parser.starts[0] ?? 0, parser.ends[0] ?? 0);
     // A deferred request was already counted on arrival.
-    if (this.#rateLimiter !== undefined && !this.#isHeld) {
+    if (this.#rateLimiter !== undefined && !this.#isDeferred) {
       const refusal = rateLimitError(this.#rateLimiter, command, parser.args());
       if (refusal !== undefined) {
-        this.#refuse(command, refusal);
+        this.#reject(command, refusal);
         return true;
       }
     }
     const args = parser.args();
     const refusal = refusalOf(this, command, args);
     if (command === undefined || refusal !== undefined) {
-      this.#refuse(command, refusal ?? "");
+      this.#reject(command, refusal ?? "");
       return true;
     }
-    const isClients = isClientCommand(command);
-    const queue = isClients && command.isImmediate === true ? undefined : this.transaction;
+    const isNodeLevel = isClientCommand(command);
+    const queue = isNodeLevel && command.isImmediate === true ? undefined : this.transaction;
     const { namespace } = queue?.selected ?? this;
     const denied = denialOf(this, namespace, command, args);
     if (denied !== undefined) {
-      this.#refuse(command, denied.text);
+      this.#reject(command, denied.text);
       return true;
     }
-    if (queue === undefined && this.#scripts?.holdsUp(this, command, args)) return false;
+    if (queue === undefined && this.#scripts?.delays(this, command, args)) return false;
     this.lastCommand = callName(command, args);
     const { database } = queue?.selected ?? this;
     const [startedAt, isQueued] = [performance.now(), queue !== undefined];
@@ -460,19 +461,19 @@ export class Connection extends ClientState implements Client, Holder {
       return true;
     }
     if (this.tracker !== undefined) applyCaching(this.tracker);
-    const begun = isClients
+    const started = isNodeLevel
       ? this.#serve(command, args)
       : command.waitMs === undefined
         ? this.#commands().run(command, args)
-        : this.#runWaiting(command, args);
-    if (begun) this.#endCall(undefined);
-    const usesCaching = begun && command.name !== "client" && this.transaction === undefined;
+        : this.#runBlocking(command, args);
+    if (started) this.#endCall(undefined);
+    const usesCaching = started && command.name !== "client" && this.transaction === undefined;
     if (usesCaching && this.tracker !== undefined) this.tracker.caching = undefined;
     this.#call = undefined;
-    return begun;
+    return started;
   }
 
-  #refuse(command: Command | undefined, refusal: string): void {
+  #reject(command: Command | undefined, refusal: string): void {
     this.services.stats.rejected(command, errorReply(refusal));
     if (command?.name === "exec") {
       this.transaction = undefined;
@@ -492,7 +493,7 @@ export class Connection extends ClientState implements Client, Holder {
   /** Runs a node-level command. Returns false if earlier requests must finish first. */
   #serve(command: Extract<Command, { serve: unknown }>, args: Args): boolean {
     this.#pipeline?.flushAll();
-    if (this.#pipeline?.holdsUp(command, args)) return false;
+    if (this.#pipeline?.delays(command, args)) return false;
     const isQueued = this.isOrdered && mayQueue(this, command, args);
     if (isQueued) this.#scripts ??= new ScriptPipeline(() => this.#isFull);
     const scripts = isQueued ? this.#scripts : undefined;
@@ -518,7 +519,7 @@ export class Connection extends ClientState implements Client, Holder {
       this.#await(reply, () => scripts.inFlight--);
       return true;
     }
-    if (command.isOvertaken === true && this.#due.length < overtakenMax) {
+    if (command.isPipelined === true && this.#output.length < overlappedMax) {
       this.#await(reply, () => undefined);
       return true;
     }
@@ -534,11 +535,11 @@ export class Connection extends ClientState implements Client, Holder {
     this.#pipeline ??= new CommandPipeline(this, this.#options, {
       logger: this.#options.logger,
       open: (bytes) => this.#open(bytes),
-      openBefore: (due, call) => this.#due.openBefore(due, call),
+      openBefore: (due, call) => this.#output.openBefore(due, call),
       complete: (due, reply) => this.#complete(due, reply),
       // The oldest reply is always admitted, since all later replies wait for it.
       hasRoomFor: (due) =>
-        !this.#isFull && (this.#due.isFirst(due) || this.#due.bytes <= owedBytesMax),
+        !this.#isFull && (this.#output.isFirst(due) || this.#output.bytes <= pendingBytesMax),
       isAborted: () => this.#isAborted,
       destroy: () => this.destroy(),
       wake: () => this.#wake(),
@@ -548,7 +549,7 @@ export class Connection extends ClientState implements Client, Holder {
   }
 
   /** Runs a blocking command. Returns false if earlier requests must finish first. */
-  #runWaiting(command: ItemCommand, args: Args): boolean {
+  #runBlocking(command: ItemCommand, args: Args): boolean {
     this.#pipeline?.flushAll();
     if (this.#pipeline?.isBusy) return false;
     let ms: number | undefined;
@@ -578,9 +579,9 @@ export class Connection extends ClientState implements Client, Holder {
   get readMode(): ReadMode | undefined {
     // Watched keys must be read at their latest value, and a tracking client caches values until
     // the primary invalidates them.
-    const isPrimarys = this.watched.length > 0 || this.isExecuting || this.tracker !== undefined;
-    if (isPrimarys || this.isImporter) return "linearizable";
-    if (this.services.data.options.facts.of(this.namespace).isReadNearby) return undefined;
+    const needsPrimary = this.watched.length > 0 || this.isExecuting || this.tracker !== undefined;
+    if (needsPrimary || this.isImporter) return "linearizable";
+    if (this.services.data.options.meta.of(this.namespace).isReadNearby) return undefined;
     return this.readsReplicas ? "any" : "linearizable";
   }
 
@@ -601,16 +602,16 @@ export class Connection extends ClientState implements Client, Holder {
   }
 
   /** Notifies a tracking client of its own changes, ahead of the reply. */
-  #notifyOwnChanges(due?: Due): void {
+  #notifyOwnChanges(due?: ReplyEntry): void {
     const { tracker } = this;
     if (tracker === undefined || tracker.isNoLoop || tracker.changed.length === 0) return;
-    this.#answering = due;
+    this.#replyingTo = due;
     this.services.tracking.notifyOwnChanges(tracker);
-    this.#answering = undefined;
+    this.#replyingTo = undefined;
   }
 
-  #open(bytes: number = this.#parser.requestBytes): Due {
-    const due = this.#due.open(bytes, this.#isUnwanted(), this.version);
+  #open(bytes: number = this.#parser.requestBytes): ReplyEntry {
+    const due = this.#output.open(bytes, this.#isSuppressed(), this.version);
     due.call = this.#call;
     this.#call = undefined;
     return due;
@@ -623,7 +624,7 @@ export class Connection extends ClientState implements Client, Holder {
   }
 
   /** @param due undefined for the current request */
-  #complete(due: Due | undefined, reply: Reply): void {
+  #complete(due: ReplyEntry | undefined, reply: Reply): void {
     this.#notifyOwnChanges(due);
     if (due === undefined) {
       this.#respond(reply);
@@ -631,27 +632,27 @@ export class Connection extends ClientState implements Client, Holder {
     }
     if (due.call !== undefined) this.services.completion.end(due.call, reply);
     due.call = undefined;
-    this.#due.complete(due, reply);
+    this.#output.complete(due, reply);
     this.#wake();
   }
 
-  #isUnwanted(): boolean {
+  #isSuppressed(): boolean {
     return this.#isSkipped || this.wantsReplies === "no";
   }
 
   #respond(reply: Reply): void {
     this.#endCall(reply);
-    if (this.#isUnwanted()) return;
-    if (this.#due.length > 0) this.#due.push(reply, this.version);
+    if (this.#isSuppressed()) return;
+    if (this.#output.length > 0) this.#output.push(reply, this.version);
     else this.#options.writer.reply(reply);
   }
 
   /** Sends ready replies and resumes reading, at most once per turn. */
   #wake(): void {
-    if (this.#isAwake) return;
-    this.#isAwake = true;
+    if (this.#isWakePending) return;
+    this.#isWakePending = true;
     process.nextTick(() => {
-      this.#isAwake = false;
+      this.#isWakePending = false;
       this.#send();
       if (this.#isStopped && !this.#isEnding) this.#read();
     });
@@ -661,25 +662,25 @@ export class Connection extends ClientState implements Client, Holder {
   #send(): void {
     const { writer, memory } = this.#options;
     // A connection that is ending must not wait for its client to read.
-    const isWhole = this.isImporter || this.#isEnding;
+    const writesAll = this.isImporter || this.#isEnding;
     const socket = this.#socket;
     if (socket.destroyed || this.#isClosed) {
       writer.cut(0);
-      this.#due.discard();
+      this.#output.discard();
       this.#hasEnded = true;
-    } else this.#due.write(writer, isWhole ? "all" : this.#isFull ? "none" : "part");
+    } else this.#output.write(writer, writesAll ? "all" : this.#isFull ? "none" : "part");
     writer.version = this.version;
     if (this.#isClosed) this.#unsubscribe();
     this.#options.traffic.bytesOut += writer.length;
     if (writer.length > 0 && socket.writeNow !== undefined) writer.offer(socket as Required<Wire>);
     if (writer.length > 0) this.#isFull = !socket.write(writer.take());
-    if (this.#isEnding && this.#due.length === 0 && !this.#hasEnded) {
+    if (this.#isEnding && this.#output.length === 0 && !this.#hasEnded) {
       this.#hasEnded = true;
-      takeLeave(this.#socket);
+      closeGracefully(this.#socket);
     }
     let held =
-      this.#parser.heldBytes + this.#due.bytes + this.#socket.writableLength + this.#retained;
-    for (const chunk of this.#late) held += chunk.length;
+      this.#parser.heldBytes + this.#output.bytes + this.#socket.writableLength + this.#retained;
+    for (const chunk of this.#backlog) held += chunk.length;
     memory.note(this, this.#isAborted || (this.#isClosed && this.#isEnding) ? 0 : held);
     this.#pipeline?.flush();
     this.#scripts?.queue.resume();

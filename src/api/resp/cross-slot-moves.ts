@@ -15,15 +15,15 @@ import { encodedBytes, ok, type Reply } from "../../resp/reply.js";
 import { type ParsedReply, parseReply, ServerError } from "../../resp/reply-parser.js";
 import type { Client } from "./client.js";
 import { errorOf } from "./data.js";
-import type { Facts } from "./namespace-facts.js";
+import type { NamespaceMeta } from "./namespace-meta.js";
 
 const movesSince = 5;
 const attemptsMax = 8;
 const moves = new Set(["rename", "renamenx", "copy"]);
 
-export function mayMove(client: Client, { name }: ItemCommand, facts: Facts): boolean {
-  if (client.kind !== "proxy" || client.isImporter || facts.isRelayed) return false;
-  return moves.has(name) && facts.clusterVersion >= movesSince;
+export function mayMove(client: Client, { name }: ItemCommand, meta: NamespaceMeta): boolean {
+  if (client.kind !== "proxy" || client.isImporter || meta.isRelayed) return false;
+  return moves.has(name) && meta.clusterVersion >= movesSince;
 }
 
 /** @throws {CommandError | CacheError} when it fails without effect */
@@ -118,8 +118,8 @@ class Move {
     work: StepCall["work"],
     watched: Watched[] = [],
   ): Promise<ParsedReply[] | undefined> {
-    const how = { work, watched, isRead: work.kind !== "move-end" };
-    const response = await this.#client.services.data.step(this.#client, key, how);
+    const options = { work, watched, isRead: work.kind !== "move-end" };
+    const response = await this.#client.services.data.step(this.#client, key, options);
     if ("kind" in response) {
       const { code, text } = response;
       throw code === undefined ? new CommandError(text) : new CacheError(code, text);

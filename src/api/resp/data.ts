@@ -24,7 +24,12 @@ import type { ReadMode } from "../../model/namespace-config.js";
 import type { ShardMap } from "../../model/shard-map.js";
 import { slotOf } from "../../model/slot.js";
 import type { Clock } from "../../ports/clock.js";
-import { type Described, demand, type ItemCommand, keysOf } from "../../redis/commands/command.js";
+import {
+  type CommandInfo,
+  type ItemCommand,
+  keysOf,
+  throwIfProblem,
+} from "../../redis/commands/command.js";
 import { itemCommand } from "../../redis/commands/item-commands.js";
 import { LocalCall, type StepCall, type StepResult, type Watched } from "../../redis/steps.js";
 import { type Args, crossSlot, integerOf, textOf, withPrefix } from "../../redis/types/args.js";
@@ -40,8 +45,8 @@ import { readUnusedDatabase, type UnusedDatabaseParts } from "./database/unused-
 import type { Databases } from "./databases.js";
 import { readLong } from "./long-reads.js";
 import { andThen, type MaybeAsync } from "./maybe-async.js";
-import type { Facts, NamespaceFacts } from "./namespace-facts.js";
-import { knowsOwnChanges, type Tracker, type Tracking } from "./push/tracking.js";
+import type { NamespaceMeta, NamespaceMetaCache } from "./namespace-meta.js";
+import { filtersOwnWrites, type Tracker, type Tracking } from "./push/tracking.js";
 import { relayStep } from "./relayed-steps.js";
 
 /** The client state that data commands need. */
@@ -70,10 +75,10 @@ export type DataClient = Writer & {
 
 export type DataOptions = {
   readonly engine: UnusedDatabaseParts["engine"];
-  readonly tracking: Pick<Tracking, "sends">;
+  readonly tracking: Pick<Tracking, "beginRequest">;
   readonly completion: Completion;
   readonly cache: Pick<CacheService, "execute">;
-  readonly databases: Pick<Databases, "begin" | "isUnused" | "configOf">;
+  readonly databases: Pick<Databases, "create" | "isUnused" | "configOf">;
   readonly slots: OneSlots;
   readonly imports: ImportGate;
   readonly clock: Clock;
@@ -82,7 +87,7 @@ export type DataOptions = {
   readonly processName: string;
   readonly map: () => ShardMap;
   readonly clusterVersion: () => number;
-  readonly facts: NamespaceFacts;
+  readonly meta: NamespaceMetaCache;
   /** Whether this node is the slot's primary, and has served it. */
   readonly leads: (slot: Slot) => boolean;
   /** The cluster port of another node; see {@link Peers.addressOf}. */
@@ -98,25 +103,25 @@ export type DataOptions = {
 };
 
 /** One attempt of a blocked client. */
-export type StepTurn = {
+export type BlockingAttempt = {
   readonly waitMs: number;
   readonly waitedMs: number;
   readonly identity: RequestIdentity;
   readonly caller: Caller;
 };
 
-type RunOptions = Pick<StepHow, "turn" | "repeats"> & { readonly isTracked?: boolean };
+type RunOptions = Pick<StepOptions, "turn" | "repeats"> & { readonly isTracked?: boolean };
 
-export type StepHow = {
+export type StepOptions = {
   /** Absent for non-blocking steps. */
-  readonly turn?: StepTurn | undefined;
+  readonly turn?: BlockingAttempt | undefined;
   /** The identity of an earlier attempt, which may have taken effect. */
   readonly repeats?: RequestIdentity | undefined;
   readonly work: StepCall["work"];
   readonly isRead: boolean;
   readonly watched?: readonly Watched[];
   /** Whether the client caches the result; see {@link cachesReads}. */
-  readonly keeps?: boolean;
+  readonly isCached?: boolean;
   /** Whether replicas may serve the step, subject to the client's read mode. */
   readonly isForReplicas?: boolean;
   readonly defer?: SentRequest["defer"];
@@ -131,7 +136,7 @@ export type StepResponse =
 
 type SentStep = SentRequest & {
   readonly client: DataClient;
-  readonly how: StepHow;
+  readonly options: StepOptions;
   readonly call: LocalCall;
 };
 
@@ -181,31 +186,30 @@ export class Data {
     args: Args,
     { turn, repeats, isTracked = cachesReads(client) }: RunOptions = {},
   ): MaybeAsync<Reply> {
-    const facts = this.options.facts.of(client.namespace);
+    const meta = this.options.meta.of(client.namespace);
     const keys = keysOf(command, args);
     const key = keys[0] ?? emptyBytes;
-    if (turn !== undefined && new Set(keys.map(facts.slotOf)).size > 1)
-      return errorReply(crossSlot);
+    if (turn !== undefined && new Set(keys.map(meta.slotOf)).size > 1) return errorReply(crossSlot);
     const isRead = command.writes !== true;
     // Only primaries know the blocked clients.
     const isForReplicas = isRead && client.readMode !== "linearizable" && turn === undefined;
-    const keeps = isRead && isTracked;
+    const isCached = isRead && isTracked;
     const send = (work: StepCall["work"]): MaybeAsync<StepResponse> =>
-      this.step(client, key, { work, isRead, keeps, isForReplicas, turn, repeats });
-    const isInParts = command.isLong === true && !isRelayed(client, facts);
-    if (isInParts && facts.clusterVersion >= partsSince) return readLong(args, send);
+      this.step(client, key, { work, isRead, isCached, isForReplicas, turn, repeats });
+    const isChunked = command.isLong === true && !isRelayed(client, meta);
+    if (isChunked && meta.clusterVersion >= partsSince) return readLong(args, send);
     return andThen(send(commandsOf([args])), onlyReply);
   }
 
   /** Runs a step on the slot of a key. */
-  step(client: DataClient, key: Uint8Array, how: StepHow): MaybeAsync<StepResponse> {
-    if (isRelayed(client, this.options.facts.of(client.namespace))) {
-      return this.#relay(client, key, how);
+  step(client: DataClient, key: Uint8Array, options: StepOptions): MaybeAsync<StepResponse> {
+    if (isRelayed(client, this.options.meta.of(client.namespace))) {
+      return this.#relay(client, key, options);
     }
-    const isLate =
+    const isCutOver =
       client.isImporter && this.options.imports.phaseOf(client.namespace) !== "following";
     // The copied value would overwrite client writes made since the cutover.
-    if (isLate && !how.isRead) {
+    if (isCutOver && !options.isRead) {
       return Promise.resolve(
         errorReply(
           "TRYAGAIN import write rejected: the namespace is not being copied from a source " +
@@ -213,18 +217,19 @@ export class Data {
         ),
       );
     }
-    return this.#stepHere(client, key, how);
+    return this.#stepInCluster(client, key, options);
   }
 
   /** Relays a step to an import's source server. */
-  async #relay(client: DataClient, key: Uint8Array, how: StepHow): Promise<StepResponse> {
+  async #relay(client: DataClient, key: Uint8Array, options: StepOptions): Promise<StepResponse> {
     const { imports, clock, tracking, completion } = this.options;
     const { version, namespace, tracker } = client;
-    const { work, isRead, watched = [], keeps, turn, defer } = how;
+    const { work, isRead, watched = [], isCached, turn, defer } = options;
     const moved = key.length === 0 ? undefined : this.redirection(client, key);
     if (moved !== undefined) return moved;
-    const read = keeps ? readBy(work) : [];
-    const onResponse = tracker && keeps ? tracking.sends(tracker, namespace, read) : undefined;
+    const read = isCached ? readBy(work) : [];
+    const onResponse =
+      tracker && isCached ? tracking.beginRequest(tracker, namespace, read) : undefined;
     const written = writtenBy(work);
     const deadline = after(clock.now(), limits.defaultDeadlineMs);
     const step = { version, namespace, key, work, watched, written, isRead, deadline };
@@ -232,7 +237,7 @@ export class Data {
     const response = await relayStep(imports, { ...step, isOneSlot, waitMs: turn?.waitMs });
     if (response === undefined || response instanceof CacheError) {
       onResponse?.();
-      return response === undefined ? this.#stepHere(client, key, how) : errorOf(response);
+      return response === undefined ? this.#stepInCluster(client, key, options) : errorOf(response);
     }
     // A tracking client is notified of a change once the importer has copied it.
     const seen = read.map((one) => ({
@@ -250,37 +255,50 @@ export class Data {
     return denied ?? { isAborted, replies: replies.map(encodedReply) };
   }
 
-  #stepHere(client: DataClient, key: Uint8Array, how: StepHow): MaybeAsync<StepResponse> {
+  #stepInCluster(
+    client: DataClient,
+    key: Uint8Array,
+    options: StepOptions,
+  ): MaybeAsync<StepResponse> {
     const { namespace, tracker } = client;
-    const { work, isRead, keeps = false, watched = noWatches, defer } = how;
-    const facts = this.options.facts.of(namespace);
+    const { work, isRead, isCached = false, watched = noWatches, defer } = options;
+    const meta = this.options.meta.of(namespace);
     // A script without keys may run anywhere.
     const isKeyless = key.length === 0 && work.kind === "script" && work.keys.length === 0;
-    const isAnywhere = isKeyless && facts.tag === undefined;
-    const moved = isAnywhere ? undefined : this.redirection(client, key, how.isForReplicas);
+    const isAnywhere = isKeyless && meta.tag === undefined;
+    const moved = isAnywhere ? undefined : this.redirection(client, key, options.isForReplicas);
     if (moved !== undefined) return moved;
-    const present = facts.clusterVersion;
+    const present = meta.clusterVersion;
     if (present < versionNeeded) {
       return errorOf(needsVersion("this command", { needed: versionNeeded, present }));
     }
-    const isKept = keeps || (!isRead && tracker !== undefined && knowsOwnChanges(tracker));
-    const { tag, longScriptMs: longMs, config } = facts;
-    const isAnnounced = !isRead && facts.emitsEvents();
+    const isTracked = isCached || (!isRead && tracker !== undefined && filtersOwnWrites(tracker));
+    const { tag, longScriptMs: longMs, config } = meta;
+    const isAnnounced = !isRead && meta.emitsEvents();
     const elementsMax = config.maxStepElements;
     const { version } = client;
-    const step = { version, watched, isKept, work, tag, elementsMax, isAnnounced, longMs };
+    const step = {
+      version,
+      watched,
+      isKept: isTracked,
+      work,
+      tag,
+      elementsMax,
+      isAnnounced,
+      longMs,
+    };
     const call = new LocalCall(step, present);
-    call.keepsResult = how.turn === undefined && how.repeats === undefined;
+    call.keepsResult = options.turn === undefined && options.repeats === undefined;
     const rejection = tooLongForStep(call.length, present);
     if (rejection !== undefined) return rejection;
     const { tracking } = this.options;
     const onResponse =
-      tracker && isKept
-        ? tracking.sends(tracker, namespace, keeps ? readBy(work) : undefined)
+      tracker && isTracked
+        ? tracking.beginRequest(tracker, namespace, isCached ? readBy(work) : undefined)
         : undefined;
-    const slot = facts.slotOf(key);
+    const slot = meta.slotOf(key);
     // Keys named by a script or an option are known only once the step has run.
-    const written = isKept || tracker === undefined ? undefined : writtenBy(work);
+    const written = isTracked || tracker === undefined ? undefined : writtenBy(work);
     const sent = {
       client,
       namespace,
@@ -290,14 +308,14 @@ export class Data {
       written,
       onResponse,
       defer,
-      how,
+      options,
       call,
     };
     const { readYourWrites, queue } = client;
-    const response = this.ask(
-      requestOf(client, key, how, call),
-      how.repeats === undefined
-        ? { readYourWrites, caller: how.turn?.caller, queue }
+    const response = this.execute(
+      requestOf(client, key, options, call),
+      options.repeats === undefined
+        ? { readYourWrites, caller: options.turn?.caller, queue }
         : { readYourWrites, isRepeated: true },
     );
     return andThen(response, (ended) => this.#receive(sent, ended));
@@ -312,26 +330,26 @@ export class Data {
     const result = sent.call.resultOf(response.result);
     for (const { length } of result.replies) sent.client.received?.(length);
     const mayPush = sent.tracker !== undefined || result.messages.length + result.events.length > 0;
-    if (!mayPush) return this.#conclude(sent, response.fence, result);
+    if (!mayPush) return this.#complete(sent, response.fence, result);
     // Push messages must follow the reply, whose queue position must be reserved first.
-    return Promise.resolve().then(() => this.#conclude(sent, response.fence, result));
+    return Promise.resolve().then(() => this.#complete(sent, response.fence, result));
   }
 
-  #conclude(sent: SentStep, fence: ReplyFence, result: StepResult): MaybeAsync<StepResponse> {
-    const { work, isRead, watched = noWatches, keeps = false } = sent.how;
+  #complete(sent: SentStep, fence: ReplyFence, result: StepResult): MaybeAsync<StepResponse> {
+    const { work, isRead, watched = noWatches, isCached = false } = sent.options;
     const { isAborted, replies, elsewhere } = result;
     if (elsewhere !== undefined && work.kind === "script") {
       sent.onResponse?.();
       // The script declared no keys, so its first command determined its slot.
-      const again = { ...work, home: elsewhere };
-      return this.step(sent.client, elsewhere, { work: again, isRead, watched, keeps });
+      const placed = { ...work, home: elsewhere };
+      return this.step(sent.client, elsewhere, { work: placed, isRead, watched, isCached });
     }
     const denied = this.options.completion.apply(sent, fence, result);
     return denied ?? { isAborted, replies: replies.map(encodedReply) };
   }
 
   /** Sends a request to the shard that owns its key. */
-  ask(request: DataRequest, routing: Routing = {}): MaybeAsync<DataReply | CacheError> {
+  execute(request: DataRequest, routing: Routing = {}): MaybeAsync<DataReply | CacheError> {
     const { cache, clock } = this.options;
     const options = {
       deadline: after(clock.now(), limits.defaultDeadlineMs + waitMsOf(request)),
@@ -358,7 +376,7 @@ export class Data {
       else if (request.kind === "get" || (request.kind === "step" && request.isRead)) {
         readUnusedDatabase(request, this.options, respond);
       } else {
-        void databases.begin(request.namespace).then((exists) => {
+        void databases.create(request.namespace).then((exists) => {
           if (exists) cache.execute(request, options, respond);
           else respond(executed);
         });
@@ -374,11 +392,12 @@ export class Data {
    * Checks the keys and strings of a command before the first of several steps runs.
    * @throws {CacheError} when a primary would reject one of them
    */
-  checkArguments(namespace: string, command: Described, args: Args): void {
-    const { slots, facts } = this.options;
-    const { isRelayed: isElsewhere, config } = facts.of(namespace);
-    if (isElsewhere) return;
-    for (const key of keysOf(command, args)) demand(keyProblem(slots.stored(namespace, key)));
+  checkArguments(namespace: string, command: CommandInfo, args: Args): void {
+    const { slots, meta } = this.options;
+    const { isRelayed: isAtSource, config } = meta.of(namespace);
+    if (isAtSource) return;
+    for (const key of keysOf(command, args))
+      throwIfProblem(keyProblem(slots.stored(namespace, key)));
     if (
       command.writes !== true ||
       (command.group !== "string" && command.name !== "holdfast.set")
@@ -404,8 +423,8 @@ export class Data {
   }
 }
 
-function isRelayed({ isImporter }: DataClient, facts: Facts): boolean {
-  return isImporter !== true && facts.isRelayed;
+function isRelayed({ isImporter }: DataClient, meta: NamespaceMeta): boolean {
+  return isImporter !== true && meta.isRelayed;
 }
 
 function encodedReply(bytes: Uint8Array): Reply {
@@ -415,7 +434,7 @@ function encodedReply(bytes: Uint8Array): Reply {
 function requestOf(
   client: DataClient,
   key: Uint8Array,
-  { isRead, turn, repeats, isForReplicas }: StepHow,
+  { isRead, turn, repeats, isForReplicas }: StepOptions,
   call: LocalCall,
 ): StepRequest {
   return {
@@ -471,8 +490,8 @@ function keysOfWork(work: StepCall["work"], writes: boolean): readonly Uint8Arra
     const name = textOf(args[0] ?? emptyBytes).toLowerCase();
     if (name.startsWith("evalsha")) return args.slice(3, 3 + integerOf(args[2]));
     const command = itemCommand(args[0]);
-    const fits = command !== undefined && (command.writes === true) === writes;
-    return fits ? keysOf(command, args) : [];
+    const matches = command !== undefined && (command.writes === true) === writes;
+    return matches ? keysOf(command, args) : [];
   });
 }
 

@@ -29,15 +29,15 @@ export type DatabasesOptions = {
 export type Database = { readonly database: number; readonly namespace: string };
 
 /** The highest database whose namespace is created on its first write. */
-const lastFree = 15;
+const autoCreatedMax = 15;
 /** The percentage of memory for such a database in versions without the pool. */
-const partPct = 25;
+const fixedSharePct = 25;
 /** The first cluster version with namespaces that share the memory. */
 const versionNeeded = 3;
 
 export class Databases {
   readonly #options: DatabasesOptions;
-  readonly #beginning = new Map<string, Promise<boolean>>();
+  readonly #creating = new Map<string, Promise<boolean>>();
 
   constructor(options: DatabasesOptions) {
     this.#options = options;
@@ -50,7 +50,7 @@ export class Databases {
     const own = [...namespaces.values()].find(({ config }) => config.redisDb === database);
     if (own !== undefined) return own.name;
     const name = `db${database}`;
-    const isFree = database > 0 && database <= lastFree && !namespaces.has(name);
+    const isFree = database > 0 && database <= autoCreatedMax && !namespaces.has(name);
     return isFree && clusterVersion >= versionNeeded ? name : undefined;
   }
 
@@ -62,14 +62,14 @@ export class Databases {
     }
     const namespace = this.namespaceOf(database);
     if (namespace !== undefined) return { database, namespace };
-    const how = `cachectl namespace create NAME redis_db=${database}`;
+    const hint = `cachectl namespace create NAME redis_db=${database}`;
     throw new CommandError(
-      `ERR DB index is out of range: no namespace has redis_db ${database}; ${how}`,
+      `ERR DB index is out of range: no namespace has redis_db ${database}; ${hint}`,
     );
   }
 
   /** The current namespace of a client's database, which may have changed since it was selected. */
-  present({ database, namespace }: Database): string {
+  currentNamespace({ database, namespace }: Database): string {
     if (this.#options.node.state.namespaces.has(namespace)) return namespace;
     return this.namespaceOf(database) ?? namespace;
   }
@@ -84,14 +84,14 @@ export class Databases {
 
   /** The namespaces of all databases, including those that are not created yet. */
   namespaces(): string[] {
-    const free = Array.from({ length: lastFree }, (_, at) => this.namespaceOf(at + 1) ?? []);
+    const free = Array.from({ length: autoCreatedMax }, (_, at) => this.namespaceOf(at + 1) ?? []);
     return [...new Set([...this.all().map(([, name]) => name), ...free.flat()])];
   }
 
   /** A namespace's settings, or the settings that it will be created with. */
   configOf(namespace: string): NamespaceConfig {
     const { namespaces } = this.#options.node.state;
-    return namespaces.get(namespace)?.config ?? this.#firstConfig(namespace);
+    return namespaces.get(namespace)?.config ?? this.#initialConfig(namespace);
   }
 
   /** The database number of a namespace; undefined if it has none. */
@@ -125,7 +125,7 @@ export class Databases {
       isConfigSet: true,
     } as const;
     return new Promise((resolve) => {
-      this.#options.admin.change(command, this.#terms(), (changed) => {
+      this.#options.admin.change(command, this.#changeOptions(), (changed) => {
         resolve(changed.ok ? undefined : changed.error);
       });
     });
@@ -139,21 +139,21 @@ export class Databases {
   }
 
   /** Creates the namespace of an unused database. Resolves with whether it exists. */
-  begin(namespace: string): Promise<boolean> {
-    const pending = this.#beginning.get(namespace);
+  create(namespace: string): Promise<boolean> {
+    const pending = this.#creating.get(namespace);
     if (pending !== undefined) return pending;
-    const begun = this.#create(namespace).finally(() => this.#beginning.delete(namespace));
-    this.#beginning.set(namespace, begun);
-    return begun;
+    const creation = this.#create(namespace).finally(() => this.#creating.delete(namespace));
+    this.#creating.set(namespace, creation);
+    return creation;
   }
 
   #create(name: string): Promise<boolean> {
-    const config = this.#firstConfig(name);
+    const config = this.#initialConfig(name);
     return new Promise((resolve) => {
       // Another node may have created it first.
       this.#options.admin.change(
         { kind: "create-namespace", name, config },
-        this.#terms(),
+        this.#changeOptions(),
         (changed) => {
           resolve(changed.ok || changed.error.code === "NAMESPACE_EXISTS");
         },
@@ -161,18 +161,18 @@ export class Databases {
     });
   }
 
-  #firstConfig(name: string): NamespaceConfig {
+  #initialConfig(name: string): NamespaceConfig {
     const { namespaces, clusterVersion } = this.#options.node.state;
     const first = namespaces.get(defaultNamespaceName)?.config;
     const defaults = newNamespaceConfigAt(clusterVersion);
     // In Redis these settings are server-wide.
     const { keyspaceEvents, eviction } = first ?? defaults;
     const redisDb = numberInName(name) ?? 0;
-    const maxBytesPct = clusterVersion >= grantsSince ? 100 : partPct;
+    const maxBytesPct = clusterVersion >= grantsSince ? 100 : fixedSharePct;
     return { ...defaults, maxBytesPct, redisDb, keyspaceEvents, eviction };
   }
 
-  #terms(): Parameters<AdminService["change"]>[1] {
+  #changeOptions(): Parameters<AdminService["change"]>[1] {
     const deadline = after(this.#options.clock.now(), limits.defaultDeadlineMs);
     return { requestId: "", basisIndex: 0, deadline, by: undefined };
   }

@@ -10,7 +10,7 @@ import type { DeferredWrites, WriteTarget } from "./batch/deferred-writes.js";
 import type { Wire } from "./wire.js";
 
 /** Takes over a connection that has not been read from. If that fails, it is left unchanged. */
-export function direct(accepted: Socket, deferred: DeferredWrites): Wire {
+export function directSocket(accepted: Socket, deferred: DeferredWrites): Wire {
   const descriptor = idleDescriptor(accepted);
   const socket = descriptor < 0 ? undefined : takeOver(accepted, true);
   return socket === undefined ? accepted.resume() : new DirectSocket(socket, descriptor, deferred);
@@ -65,9 +65,9 @@ class DirectSocket implements Wire, WriteTarget {
   }
 
   deliver(bytes: Uint8Array, start: number, length: number): void {
-    const taken = this.#writeAtOnce(bytes, start, length);
-    if (taken === length || this.#socket.destroyed) return;
-    this.write(bytes.slice(start + taken, start + length));
+    const written = this.#writeAtOnce(bytes, start, length);
+    if (written === length || this.#socket.destroyed) return;
+    this.write(bytes.slice(start + written, start + length));
   }
 
   #writeAtOnce(bytes: Uint8Array, start: number, length: number): number {

@@ -41,7 +41,11 @@ type KeyPage = {
   readonly kinds?: readonly ValueKind[];
 };
 
-export const everyKeyOf: KeyFilter = { pattern: emptyBytes, prefix: emptyBytes, kind: undefined };
+export const allKeysFilter: KeyFilter = {
+  pattern: emptyBytes,
+  prefix: emptyBytes,
+  kind: undefined,
+};
 
 export type KeyspaceOptions = {
   readonly node: Pick<NodeDriver, "self" | "state" | "map" | "copies">;
@@ -50,7 +54,7 @@ export type KeyspaceOptions = {
   readonly clock: Clock;
   readonly databases: Databases;
   readonly invalidations: Pick<InvalidationService, "invalidate">;
-  readonly statistics: Pick<NamespaceStatistics, "ask">;
+  readonly statistics: Pick<NamespaceStatistics, "query">;
 };
 
 /** Up to this many items, a count checks each item and excludes expired or invalidated ones. */
@@ -90,10 +94,10 @@ export class Keyspace {
     if (this.#options.databases.isUnused(namespace)) return { cursor: 0, keys: [] };
     const mode = { readYourWrites, readMode, isImporter, type: kind };
     const heads = { headBytes: kind || hasTypes ? headBytes : 0 };
-    const what = { namespace, cursor, count, ...filter, ...heads, ...mode };
+    const query = { namespace, cursor, count, ...filter, ...heads, ...mode };
     // Cluster clients query each node for its own keys.
     const isOwn = (shard: ShardId) => this.#options.cluster.advertises(shard);
-    const request = client.kind === "cluster" ? { ...what, includes: isOwn } : what;
+    const request = client.kind === "cluster" ? { ...query, includes: isOwn } : query;
     const response = await new Promise<ScannedKeys | CacheError>((resolve) => {
       this.#options.keys.scan(request, this.#deadline(), resolve);
     });
@@ -145,9 +149,10 @@ export class Keyspace {
       const text = `namespace ${namespace} is recovering its durable data; see cachectl status`;
       return new CacheError("NOT_ENOUGH_REPLICAS", text);
     }
-    const about = client.kind === "cluster" ? this.#here(namespace) : await this.#held(namespace);
-    if (about instanceof CacheError || about > countedMax) return about;
-    const keys = await this.all(client, everyKeyOf);
+    const estimate =
+      client.kind === "cluster" ? this.#localCount(namespace) : await this.#clusterCount(namespace);
+    if (estimate instanceof CacheError || estimate > countedMax) return estimate;
+    const keys = await this.all(client, allKeysFilter);
     return keys instanceof CacheError ? keys : keys.length;
   }
 
@@ -162,10 +167,10 @@ export class Keyspace {
   async exactSizes(): Promise<ReadonlyMap<string, number>> {
     const sizes = new Map(await this.sizes());
     for (const [, namespace] of this.#options.databases.all()) {
-      const about = sizes.get(namespace) ?? 0;
-      if (about === 0 || about > countedMax) continue;
+      const estimate = sizes.get(namespace) ?? 0;
+      if (estimate === 0 || estimate > countedMax) continue;
       const client = { kind: "proxy", version: 2, tracker: undefined, namespace } as const;
-      const keys = await this.all(client, everyKeyOf);
+      const keys = await this.all(client, allKeysFilter);
       if (!(keys instanceof CacheError)) sizes.set(namespace, keys.length);
     }
     return sizes;
@@ -175,7 +180,7 @@ export class Keyspace {
    * Resolves once flushed namespaces have freed enough items for {@link count} to be exact, or
    * after a timeout.
    */
-  async freed(namespaces: readonly string[]): Promise<void> {
+  async awaitFreed(namespaces: readonly string[]): Promise<void> {
     const until = performance.now() + freedMsMax;
     while (performance.now() < until) {
       const sizes = await this.sizes();
@@ -190,12 +195,12 @@ export class Keyspace {
     tags: readonly string[] | "everything",
   ): Promise<InvalidationReceipt | CacheError> {
     const { invalidations } = this.#options;
-    const isWhole = tags === "everything";
+    const isFlush = tags === "everything";
     const invalidation: Invalidation = {
       namespace,
       keys: [],
-      tags: isWhole ? [] : tags,
-      wholeNamespace: isWhole,
+      tags: isFlush ? [] : tags,
+      wholeNamespace: isFlush,
       soft: false,
       wait: "IN_SYNC",
       deadline: this.#deadline(),
@@ -212,7 +217,7 @@ export class Keyspace {
   }
 
   /** Counts the namespace's items in this node's primary shards. */
-  #here(namespace: string): number {
+  #localCount(namespace: string): number {
     let items = 0;
     for (const { store, replica } of this.#options.node.copies()) {
       if (replica.role() !== "primary") continue;
@@ -221,7 +226,7 @@ export class Keyspace {
     return items;
   }
 
-  async #held(namespace: string): Promise<number | CacheError> {
+  async #clusterCount(namespace: string): Promise<number | CacheError> {
     const rows = await this.#sums(namespace);
     if (rows instanceof CacheError) return rows;
     return rows.reduce((sum, { counts }) => sum + counts.items, 0);
@@ -231,7 +236,7 @@ export class Keyspace {
   #sums(namespace: string, deadline = this.#deadline()): Promise<readonly StatsRow[] | CacheError> {
     const { statistics } = this.#options;
     return new Promise((resolve) => {
-      statistics.ask({ namespace, byShard: false }, deadline, (response) => {
+      statistics.query({ namespace, byShard: false }, deadline, (response) => {
         resolve(response instanceof CacheError ? response : response.rows);
       });
     });

@@ -46,10 +46,10 @@ import { Completion } from "./completion.js";
 import { Connection, type SharedParts } from "./connection.js";
 import { Data } from "./data.js";
 import { type Database, Databases } from "./databases.js";
-import { direct } from "./direct-socket.js";
+import { directSocket } from "./direct-socket.js";
 import { Keyspace } from "./keyspace.js";
 import type { MaybeAsync } from "./maybe-async.js";
-import { NamespaceFacts } from "./namespace-facts.js";
+import { NamespaceMetaCache } from "./namespace-meta.js";
 import { awaitedKeys, NodeInfo } from "./node-info.js";
 import { type PeerRequest, Peers, type Published } from "./peers.js";
 import { announcedKey, Notifications } from "./push/notifications.js";
@@ -60,7 +60,7 @@ import { Readiness } from "./readiness.js";
 import { Rejections } from "./rejections.js";
 import { ScriptStore } from "./script-store.js";
 import { liveSettings, Settings } from "./settings.js";
-import type { Visitor, Wire } from "./wire.js";
+import type { TunneledClient, Wire } from "./wire.js";
 
 export type RedisListenerOptions = {
   readonly node: NodeDriver;
@@ -71,7 +71,7 @@ export type RedisListenerOptions = {
   readonly keys: Pick<KeyScan, "scan">;
   readonly imports: ImportGate;
   readonly slots: OneSlots;
-  readonly statistics: Pick<NamespaceStatistics, "ask">;
+  readonly statistics: Pick<NamespaceStatistics, "query">;
   readonly admin: Pick<AdminService, "change">;
   readonly guard: AccessGuard;
   readonly limiters: RateLimiters;
@@ -91,7 +91,7 @@ type Kind = "cluster" | "proxy";
 /** The idle time after which a keepalive probe is sent. */
 const keepAliveMs = 60_000;
 /** File descriptors reserved for the rest of the node. */
-const otherFiles = 2048;
+const reservedFiles = 2048;
 
 export class RedisListener {
   readonly #options: RedisListenerOptions;
@@ -131,7 +131,7 @@ export class RedisListener {
       memory: new ClientMemory(),
     };
     const files = openFilesMax() ?? Number.POSITIVE_INFINITY;
-    const usable = Math.max(Math.floor(files / 2), files - otherFiles);
+    const usable = Math.max(Math.floor(files / 2), files - reservedFiles);
     this.#clientsMax = Math.min(limits.respClientsMax, usable);
     this.#rejections = new Rejections({ ...options, metrics: options.node.options.ports.metrics });
     this.#peers = this.#createPeers();
@@ -175,16 +175,16 @@ export class RedisListener {
     this.#isClosing = true;
     for (const server of this.#servers.splice(0)) server.close();
     const startedAt = performance.now();
-    const heard = new Map<Connection, number>();
+    const arrivals = new Map<Connection, number>();
     while (this.#clients.size > 0) {
       const ms = performance.now() - startedAt;
       for (const client of this.#clients.values()) {
         const limitMs = client.isRunning ? limits.defaultDeadlineMs : drainMs;
         if (ms > drainMs + limitMs) client.destroy();
-        else if (ms > drainMs || heard.get(client) === client.arrivals) client.end();
-        heard.set(client, client.arrivals);
+        else if (ms > drainMs || arrivals.get(client) === client.arrivals) client.end();
+        arrivals.set(client, client.arrivals);
       }
-      await delay(quietMs);
+      await delay(idleMs);
       if (ms > drainMs + limits.defaultDeadlineMs) return;
     }
   }
@@ -230,12 +230,12 @@ export class RedisListener {
    * Serves a client of another listener, which supplies RESP requests and receives the replies.
    * Returns the error text if the client is rejected.
    */
-  open(wire: Wire, localAddress: string, visitor: Visitor): Connection | string {
+  open(wire: Wire, localAddress: string, tunnel: TunneledClient): Connection | string {
     if (this.#isClosing) return "LOADING this node is stopping";
     if (this.#clients.size >= this.#clientsMax) return "ERR max number of clients reached";
     const id = ++this.#lastId;
-    const options = { id, kind: "proxy", localAddress, services: this.#services, visitor } as const;
-    return this.#keep(wire, new Connection(wire, options, this.#shared));
+    const options = { id, kind: "proxy", localAddress, services: this.#services, tunnel } as const;
+    return this.#register(wire, new Connection(wire, options, this.#shared));
   }
 
   #accept(socket: Socket, kind: Kind, localAddress: string): void {
@@ -246,7 +246,8 @@ export class RedisListener {
       socket.end("-ERR max number of clients reached\r\n", () => socket.destroy());
       return;
     }
-    const wire = this.#options.secured === undefined ? direct(socket, this.#deferred) : socket;
+    const wire =
+      this.#options.secured === undefined ? directSocket(socket, this.#deferred) : socket;
     this.serve(wire, kind, localAddress);
   }
 
@@ -254,10 +255,10 @@ export class RedisListener {
   serve(wire: Wire, kind: Kind, address: string): void {
     this.#open.add(kind);
     const options = { id: ++this.#lastId, kind, localAddress: address, services: this.#services };
-    this.#keep(wire, new Connection(wire, options, this.#shared));
+    this.#register(wire, new Connection(wire, options, this.#shared));
   }
 
-  #keep(wire: Wire, connection: Connection): Connection {
+  #register(wire: Wire, connection: Connection): Connection {
     this.#connections.accepted++;
     this.#clients.set(connection.id, connection);
     wire.once("close", () => {
@@ -318,7 +319,7 @@ export class RedisListener {
       cache,
       databases,
       imports,
-      facts: new NamespaceFacts({
+      meta: new NamespaceMetaCache({
         state: () => node.state,
         databases,
         imports,
@@ -342,8 +343,8 @@ export class RedisListener {
     const port = Number(advertised.slice(advertised.lastIndexOf(":") + 1)) || 0;
     const scripts = new ScriptStore(peers);
     const parts = { databases, tracking, scripts, stats, pubsub };
-    const facts = () => this.#facts();
-    const info = new NodeInfo({ ...parts, version, port, notifications, runId: bootId, facts });
+    const snapshot = () => this.#snapshot();
+    const info = new NodeInfo({ ...parts, version, port, notifications, runId: bootId, snapshot });
     node.onTick((now) => info.tick(now));
     return {
       ...parts,
@@ -415,7 +416,7 @@ export class RedisListener {
         scripts.pin(request.source);
         return 0;
       case "forget-scripts":
-        scripts.forget();
+        scripts.flush();
         return 0;
     }
   }
@@ -431,7 +432,7 @@ export class RedisListener {
     return { ...published, namespace };
   }
 
-  #facts(): ReturnType<ConstructorParameters<typeof NodeInfo>[0]["facts"]> {
+  #snapshot(): ReturnType<ConstructorParameters<typeof NodeInfo>[0]["snapshot"]> {
     const { node, isReady } = this.#options;
     const items = new Map<string, number>();
     const sums = { hits: 0, misses: 0, evicted: 0, expired: 0 };
@@ -464,4 +465,4 @@ export class RedisListener {
 /** The time for busy clients to receive their last replies and move to another node. */
 const drainMs = 500;
 /** A client that has sent nothing for this long counts as idle. */
-const quietMs = 15;
+const idleMs = 15;

@@ -8,7 +8,7 @@ import { limits } from "../../model/limits.js";
 import type { StepCall } from "../../redis/steps.js";
 import type { Args } from "../../redis/types/args.js";
 import { type ErrorReply, encodedBytes, errorReply, type Reply } from "../../resp/reply.js";
-import { askForLess } from "../../resp/reply-writer.js";
+import { smallerReadHint } from "../../resp/reply-writer.js";
 import { andThen, type MaybeAsync } from "./maybe-async.js";
 
 /** The elements per chunk, which a node can return within a few milliseconds. */
@@ -34,19 +34,19 @@ export function readLong(
   step: (work: StepCall["work"]) => MaybeAsync<{ readonly replies: readonly Reply[] } | ErrorReply>,
 ): MaybeAsync<Reply> {
   let max = partMax;
-  const ask = (from: number): MaybeAsync<Part | Reply> =>
+  const readPart = (from: number): MaybeAsync<Part | Reply> =>
     andThen(step({ kind: "part", from, most: max, command: args }), (response) => {
       if (!("kind" in response)) return partOf(response.replies);
       // Large elements need smaller parts.
-      if (from < 0 || max === 1 || !response.text.endsWith(askForLess)) return response;
+      if (from < 0 || max === 1 || !response.text.endsWith(smallerReadHint)) return response;
       max = Math.ceil(max / 8);
-      return ask(from);
+      return readPart(from);
     });
   const attempt = (tries: number): MaybeAsync<Reply> =>
-    andThen(ask(tries < triesMax ? 0 : -1), (first): MaybeAsync<Reply> => {
+    andThen(readPart(tries < triesMax ? 0 : -1), (first): MaybeAsync<Reply> => {
       if (!isPart(first)) return first;
       if (first.count === first.total) return { kind: "encoded", bytes: first.reply };
-      return rest(first, ask).then((joined) => joined ?? attempt(tries + 1));
+      return readRemaining(first, readPart).then((joined) => joined ?? attempt(tries + 1));
     });
   return attempt(0);
 }
@@ -67,9 +67,9 @@ function numberIn(bytes: Uint8Array): number {
 }
 
 /** Reads the remaining parts and joins them. Returns undefined if the collection has changed. */
-async function rest(
+async function readRemaining(
   first: Part,
-  ask: (from: number) => MaybeAsync<Part | Reply>,
+  readPart: (from: number) => MaybeAsync<Part | Reply>,
 ): Promise<Reply | undefined> {
   const parts: Uint8Array[] = [];
   let [items, bytes, from] = [0, 0, 0];
@@ -87,7 +87,7 @@ async function rest(
     from += part.count;
     if (from >= first.total) break;
     await nextTurn();
-    const next = await ask(from);
+    const next = await readPart(from);
     if (!isPart(next)) return next;
     if (!bytesEqual(next.mark, first.mark) || next.count === 0) return undefined;
     part = next;

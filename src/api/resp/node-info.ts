@@ -11,7 +11,7 @@ import type { Notifications } from "./push/notifications.js";
 import type { PubSub } from "./push/pubsub.js";
 import type { Tracking } from "./push/tracking.js";
 import type { ScriptStore } from "./script-store.js";
-import type { Waits } from "./waiting.js";
+import type { BlockingState } from "./waiting.js";
 
 export type NodeInfoOptions = {
   readonly version: string;
@@ -24,7 +24,7 @@ export type NodeInfoOptions = {
   readonly notifications: Pick<Notifications, "dropped">;
   /** Unique across processes. */
   readonly runId: string;
-  readonly facts: () => {
+  readonly snapshot: () => {
     readonly clients: number;
     /** The number of blocked clients. */
     readonly waiting: number;
@@ -54,11 +54,11 @@ export type NodeInfoOptions = {
   };
 };
 
-type Facts = ReturnType<NodeInfoOptions["facts"]>;
+type Snapshot = ReturnType<NodeInfoOptions["snapshot"]>;
 type Fields = Record<string, string | number>;
 
 /** The counters that CONFIG RESETSTAT resets. */
-const counted = [
+const resettable = [
   "hits",
   "misses",
   "evicted",
@@ -73,7 +73,7 @@ const rateMs = 1000;
 
 export class NodeInfo {
   readonly #options: NodeInfoOptions;
-  #before: Partial<Facts> = {};
+  #baseline: Partial<Snapshot> = {};
   #rate = { at: 0, commands: 0, perSecond: 0 };
   /** The peak memory usage reported by INFO. */
   #memoryPeak = 0;
@@ -84,7 +84,7 @@ export class NodeInfo {
 
   /** Resets the counters. */
   reset(): void {
-    this.#before = this.#options.facts();
+    this.#baseline = this.#options.snapshot();
     this.#options.stats.reset();
   }
 
@@ -100,25 +100,26 @@ export class NodeInfo {
    * Formats the requested sections, or Redis's default sections if none is specified.
    * @param items cluster-wide item counts by namespace, for standalone clients; undefined for
    * cluster clients, which query each node
-   * @param ofDatabase field values specific to the client's database
-   * @param isShown whether the client may see the size of a namespace
+   * @param overrides field values specific to the client's database
+   * @param isVisible whether the client may see the size of a namespace
    */
   text(
     names: readonly string[],
     items: ReadonlyMap<string, number> | undefined,
-    ofDatabase: Readonly<Record<string, string>>,
-    isShown: (namespace: string) => boolean,
+    overrides: Readonly<Record<string, string>>,
+    isVisible: (namespace: string) => boolean,
   ): string {
-    const wanted = new Set(names.map((name) => name.toLowerCase()));
-    const isAll = wanted.has("all") || wanted.has("everything");
-    const isUsual = wanted.size === 0 || wanted.has("default");
-    const sections = Object.entries(this.#sections(items, isShown)).filter(
-      ([name]) => isAll || wanted.has(name.toLowerCase()) || (isUsual && name !== "Commandstats"),
+    const requested = new Set(names.map((name) => name.toLowerCase()));
+    const isAll = requested.has("all") || requested.has("everything");
+    const isDefault = requested.size === 0 || requested.has("default");
+    const sections = Object.entries(this.#sections(items, isVisible)).filter(
+      ([name]) =>
+        isAll || requested.has(name.toLowerCase()) || (isDefault && name !== "Commandstats"),
     );
     return sections
       .map(([name, fields]) => {
         const lines = Object.entries(fields).map(([field, value]) => {
-          return `${field}:${ofDatabase[field] ?? value}\r\n`;
+          return `${field}:${overrides[field] ?? value}\r\n`;
         });
         return `# ${name}\r\n${lines.join("")}`;
       })
@@ -127,14 +128,14 @@ export class NodeInfo {
 
   #sections(
     items: ReadonlyMap<string, number> | undefined,
-    isShown: (namespace: string) => boolean,
+    isVisible: (namespace: string) => boolean,
   ): Record<string, Fields> {
     const isCluster = items === undefined;
-    const { databases, tracking, stats, facts } = this.#options;
-    const now = { ...facts() };
-    for (const name of counted) now[name] = Math.max(0, now[name] - (this.#before[name] ?? 0));
+    const { databases, tracking, stats, snapshot } = this.#options;
+    const now = { ...snapshot() };
+    for (const name of resettable) now[name] = Math.max(0, now[name] - (this.#baseline[name] ?? 0));
     const sizes = databases.all().flatMap(([number, namespace]) => {
-      const keys = isShown(namespace) ? ((items ?? now.items).get(namespace) ?? 0) : 0;
+      const keys = isVisible(namespace) ? ((items ?? now.items).get(namespace) ?? 0) : 0;
       return keys === 0 ? [] : [[`db${number}`, `keys=${keys},expires=0,avg_ttl=0`] as const];
     });
     const commands = Array.from(stats.byCommand, ([name, { calls, us, rejected, failed }]) => {
@@ -201,7 +202,7 @@ export class NodeInfo {
     };
   }
 
-  #memory({ memoryUsed, memoryMax, clientBytes }: Facts): Fields {
+  #memory({ memoryUsed, memoryMax, clientBytes }: Snapshot): Fields {
     const rss = process.memoryUsage.rss();
     this.#memoryPeak = Math.max(this.#memoryPeak, memoryUsed);
     const sizes = {
@@ -213,7 +214,7 @@ export class NodeInfo {
     };
     const both = Object.entries(sizes).flatMap(([name, bytes]) => [
       [name, bytes],
-      [`${name}_human`, human(bytes)],
+      [`${name}_human`, humanSize(bytes)],
     ]);
     return {
       ...Object.fromEntries(both),
@@ -226,7 +227,7 @@ export class NodeInfo {
     };
   }
 
-  #counts(now: Facts): Fields {
+  #counts(now: Snapshot): Fields {
     const { stats, pubsub, tracking, notifications } = this.#options;
     const retained = tracking.counts();
     return {
@@ -254,8 +255,8 @@ export class NodeInfo {
 
 /** Counts the keys that clients wait for. */
 export function awaitedKeys(
-  clients: Iterable<{ readonly namespace: string; readonly waits: Pick<Waits, "awaited"> }>,
-): Pick<Facts, "awaitedKeys" | "awaitedStreams"> {
+  clients: Iterable<{ readonly namespace: string; readonly waits: Pick<BlockingState, "awaited"> }>,
+): Pick<Snapshot, "awaitedKeys" | "awaitedStreams"> {
   const [all, ofGroups] = [new Set<string>(), new Set<string>()];
   for (const {
     namespace,
@@ -270,7 +271,7 @@ export function awaitedKeys(
   return { awaitedKeys: all.size, awaitedStreams: ofGroups.size };
 }
 
-function human(bytes: number): string {
+function humanSize(bytes: number): string {
   const units = ["B", "K", "M", "G", "T"];
   const power = bytes < 1 ? 0 : Math.min(units.length - 1, Math.floor(Math.log2(bytes) / 10));
   return `${(bytes / 1024 ** power).toFixed(power === 0 ? 0 : 2)}${units[power]}`;

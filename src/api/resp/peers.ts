@@ -15,7 +15,7 @@ import {
   type ValueOf,
   word,
 } from "../../base/shape.js";
-import { after, type Instant, isSameBeat, longAgo } from "../../base/time.js";
+import { after, type Instant, isSameInterval, longAgo } from "../../base/time.js";
 import type { PeerCalls } from "../../driver/peer-calls.js";
 import type { Incarnation, NodeId } from "../../model/ids.js";
 import type { ShardMap } from "../../model/shard-map.js";
@@ -112,7 +112,7 @@ const addressWaitMs = 200;
  * How long a disconnected node is presumed dead. By then it would have been failed over, so if it
  * is still a primary, only this node cannot reach it.
  */
-const missedMs = 3000;
+const suspectedMs = 3000;
 /** The interval between checks for lost nodes, unless a client triggers a check. */
 const pollMs = 500;
 const versionNeeded = 2;
@@ -132,7 +132,7 @@ export class Peers {
    * Connected nodes whose last request timed out. They are not awaited until they respond again,
    * since a powered-off machine would delay every message.
    */
-  readonly #silent = new Set<NodeId>();
+  readonly #timedOut = new Set<NodeId>();
   #requestedAt: Instant = longAgo;
   #checkedAt: Instant = longAgo;
   /** The last map for which all primaries' addresses were known. */
@@ -161,7 +161,7 @@ export class Peers {
    */
   addressOf(node: NodeId): string | undefined {
     if (node === this.#options.self) return this.#options.address() || undefined;
-    return this.#isMissed(node) ? undefined : this.#addresses.get(node)?.address || undefined;
+    return this.#isSuspected(node) ? undefined : this.#addresses.get(node)?.address || undefined;
   }
 
   isReachable(node: NodeId): boolean {
@@ -170,10 +170,10 @@ export class Peers {
 
   /** The recently disconnected nodes, to which clients are not redirected. */
   missed(): NodeId[] {
-    return [...this.#lostAt.keys()].filter((node) => this.#isMissed(node));
+    return [...this.#lostAt.keys()].filter((node) => this.#isSuspected(node));
   }
 
-  #isMissed(node: NodeId): boolean {
+  #isSuspected(node: NodeId): boolean {
     const { isConnected, clock } = this.#options;
     if (isConnected(node)) {
       this.#lostAt.delete(node);
@@ -182,31 +182,31 @@ export class Peers {
     const now = clock.now();
     const lostAt = this.#lostAt.get(node) ?? now;
     this.#lostAt.set(node, lostAt);
-    return now < lostAt + missedMs;
+    return now < lostAt + suspectedMs;
   }
 
   /** Queries nodes that have not announced their address. Call this every tick. */
   tick(now: Instant): void {
-    if (!isSameBeat(this.#checkedAt, now, pollMs)) {
+    if (!isSameInterval(this.#checkedAt, now, pollMs)) {
       this.#checkedAt = now;
-      for (const node of this.#addresses.keys()) this.#isMissed(node);
+      for (const node of this.#addresses.keys()) this.#isSuspected(node);
     }
     const map = this.#options.map();
-    const isSettled = map === this.#lastMap && this.#silent.size === 0;
+    const isSettled = map === this.#lastMap && this.#timedOut.size === 0;
     if (isSettled || now < this.#requestedAt + roundMs) return;
-    const unknown = [...new Set([...this.#unknown(), ...this.#silent])];
+    const unknown = [...new Set([...this.#unknown(), ...this.#timedOut])];
     if (unknown.length === 0) {
       this.#lastMap = map;
       return;
     }
     this.#requestedAt = now;
-    this.#ask({ kind: "address" }, unknown).catch(() => undefined);
+    this.#send({ kind: "address" }, unknown).catch(() => undefined);
   }
 
   /** Resolves once all primaries' addresses are known, or after a short timeout. */
   async awaitAddresses(): Promise<void> {
     const unknown = this.#unknown();
-    if (unknown.length > 0) await this.#ask({ kind: "address" }, unknown, addressWaitMs);
+    if (unknown.length > 0) await this.#send({ kind: "address" }, unknown, addressWaitMs);
   }
 
   /** Sends messages to the subscribers of all other nodes. Resolves with their number. */
@@ -245,14 +245,14 @@ export class Peers {
   }
 
   /** Sends a request to all other nodes. Resolves with the number of receivers there. */
-  broadcast(what: PeerRequest): Promise<number> {
+  broadcast(body: PeerRequest): Promise<number> {
     const others = this.#others();
-    if (this.#silent.size === 0) return this.#ask(what, others);
+    if (this.#timedOut.size === 0) return this.#send(body, others);
     // Send to unresponsive nodes anyway, in case they are only slow.
-    void this.#ask(what, [...this.#silent], 1);
-    return this.#ask(
-      what,
-      others.filter((node) => !this.#silent.has(node)),
+    void this.#send(body, [...this.#timedOut], 1);
+    return this.#send(
+      body,
+      others.filter((node) => !this.#timedOut.has(node)),
     );
   }
 
@@ -261,7 +261,7 @@ export class Peers {
     const { calls, clock, clusterVersion, rows } = this.#options;
     const all = [...rows(request)];
     const needed = request.of === "rejection" ? accessVersion : rowsVersion;
-    const others = this.#others().filter((node) => !this.#silent.has(node));
+    const others = this.#others().filter((node) => !this.#timedOut.has(node));
     if (others.length > 0 && clusterVersion() >= needed) {
       const isFiltered = clusterVersion() >= accessVersion;
       const requested = {
@@ -272,8 +272,8 @@ export class Peers {
       } as const;
       await new Promise<void>((resolve) => {
         queryNodes(calls, others, requested, {
-          take: (_from, theirs) => {
-            for (const row of theirs) all.push(row);
+          take: (_from, remoteRows) => {
+            for (const row of remoteRows) all.push(row);
           },
           done: () => resolve(),
         });
@@ -289,25 +289,25 @@ export class Peers {
 
   #others(): NodeId[] {
     const { nodes } = this.#options.map();
-    const present = [...nodes.values()].filter(({ state }) => state !== "GONE");
-    return present.map(({ id }) => id).filter((id) => id !== this.#options.self);
+    const members = [...nodes.values()].filter(({ state }) => state !== "GONE");
+    return members.map(({ id }) => id).filter((id) => id !== this.#options.self);
   }
 
   /** Primaries whose current incarnation has not announced its address. */
   #unknown(): NodeId[] {
     const { nodes, shards } = this.#options.map();
-    const leading = new Set(shards.map(({ primary }) => primary?.node));
+    const primaries = new Set(shards.map(({ primary }) => primary?.node));
     return this.#others().filter((id) => {
-      return leading.has(id) && this.#addresses.get(id)?.of !== nodes.get(id)?.incarnation;
+      return primaries.has(id) && this.#addresses.get(id)?.of !== nodes.get(id)?.incarnation;
     });
   }
 
-  #ask(what: PeerRequest, nodes: readonly NodeId[], waitMs = responseMs): Promise<number> {
+  #send(body: PeerRequest, nodes: readonly NodeId[], waitMs = responseMs): Promise<number> {
     const { calls, clock, clusterVersion, map, isConnected } = this.#options;
     if (nodes.length === 0 || clusterVersion() < versionNeeded) return Promise.resolve(0);
     const request = {
       method: "door",
-      payload: peerRequest.encode(what),
+      payload: peerRequest.encode(body),
       deadline: after(clock.now(), waitMs),
       decode: peerResponse.decode,
     } as const;
@@ -316,14 +316,14 @@ export class Peers {
       queryNodes(calls, nodes, request, {
         take: (from, response) => {
           receivers += response.receivers;
-          this.#silent.delete(from);
+          this.#timedOut.delete(from);
           const of = map().nodes.get(from)?.incarnation;
           if (of !== undefined) this.#addresses.set(from, { of, address: response.address });
         },
         done: (silent) => {
           for (const node of waitMs === responseMs ? silent : []) {
-            if (isConnected(node)) this.#silent.add(node);
-            else this.#silent.delete(node);
+            if (isConnected(node)) this.#timedOut.add(node);
+            else this.#timedOut.delete(node);
           }
           resolve(receivers);
         },

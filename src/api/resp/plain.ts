@@ -14,11 +14,11 @@ import { errorReply, ok, type Reply } from "../../resp/reply.js";
 import type { Client } from "./client.js";
 import { type DataClient, errorOf } from "./data.js";
 import { andThen, type MaybeAsync } from "./maybe-async.js";
-import type { Facts } from "./namespace-facts.js";
-import { knowsOwnChanges } from "./push/tracking.js";
+import type { NamespaceMeta } from "./namespace-meta.js";
+import { filtersOwnWrites } from "./push/tracking.js";
 
 const changeOnly = { isChanged: true, seen: [], events: [], messages: [] };
-const always = { kind: "none" } as const;
+const unconditional = { kind: "none" } as const;
 
 /** The cluster version that introduced steps. */
 const stepsSince = 2;
@@ -28,29 +28,29 @@ export function runNative(
   client: Client,
   command: ItemCommand,
   args: Args,
-  facts: Facts,
+  meta: NamespaceMeta,
 ): MaybeAsync<Reply> | undefined {
   const { tracker, namespace, readYourWrites } = client;
   const isWrite = command.writes === true;
-  if (command.operation === "step" || facts.isRelayed || client.isImporter) return undefined;
+  if (command.operation === "step" || meta.isRelayed || client.isImporter) return undefined;
   // Only a step reports what client-side caches and keyspace notifications need.
-  if (tracker !== undefined && (!isWrite || knowsOwnChanges(tracker))) return undefined;
-  if (isWrite && facts.emitsEvents()) return undefined;
+  if (tracker !== undefined && (!isWrite || filtersOwnWrites(tracker))) return undefined;
+  if (isWrite && meta.emitsEvents()) return undefined;
   // ⚑ redis-delete-is-a-step
-  if (command.operation === "delete" && !isNativeDelete(command, facts)) return undefined;
-  const request = plainRequest(command.name, args, client);
+  if (command.operation === "delete" && !isNativeDelete(command, meta)) return undefined;
+  const request = nativeRequest(command.name, args, client);
   if (request === undefined) return undefined;
   const { data, completion } = client.services;
   const key = args[1] ?? emptyBytes;
   const isForReplicas = request.kind === "get" && request.readMode !== "linearizable";
   const moved = data.redirection(client, key, isForReplicas);
   if (moved !== undefined) return moved;
-  return andThen(data.ask(request, { readYourWrites }), (response) => {
-    const reply = plainReply(response);
+  return andThen(data.execute(request, { readYourWrites }), (response) => {
+    const reply = nativeReply(response);
     if (reply === undefined) return data.run(client, command, args);
     // After a SET whose condition fails, WAIT covers the value that it found.
     if (!isWrite || !("fence" in response)) return reply;
-    const slot = facts.slotOf(key);
+    const slot = meta.slotOf(key);
     const sent = { client, namespace, tracker, slot, isRead: false, written: [key] };
     return completion.apply(sent, response.fence, changeOnly) ?? reply;
   });
@@ -60,9 +60,9 @@ export function runNative(
  * A native delete has no request id and may be applied twice, so it is used only where steps are
  * unavailable.
  */
-export function isNativeDelete({ operation }: ItemCommand, facts: Facts): boolean {
+export function isNativeDelete({ operation }: ItemCommand, meta: NamespaceMeta): boolean {
   if (operation !== "delete") return false;
-  return facts.config.writePolicy !== "cache" || facts.clusterVersion < stepsSince;
+  return meta.config.writePolicy !== "cache" || meta.clusterVersion < stepsSince;
 }
 
 function setRequest(
@@ -70,7 +70,7 @@ function setRequest(
   key: Uint8Array,
   value: Uint8Array,
   ttl: TtlChoice,
-  condition: SetRequest["condition"] = always,
+  condition: SetRequest["condition"] = unconditional,
 ): SetRequest {
   return {
     kind: "set",
@@ -107,7 +107,7 @@ function increment(namespace: string, key: Uint8Array, by: bigint): DataRequest 
  * The native request of a command; undefined if it needs a step.
  * @throws {CommandError} when the arguments are malformed
  */
-function plainRequest(
+function nativeRequest(
   name: string,
   args: Args,
   client: Pick<DataClient, "namespace" | "readMode">,
@@ -147,7 +147,7 @@ function plainRequest(
 }
 
 /** The reply to a native request; undefined if it needs a step. */
-function plainReply(reply: DataReply | CacheError): Reply | undefined {
+function nativeReply(reply: DataReply | CacheError): Reply | undefined {
   if (reply instanceof CacheError) {
     // The value is outside the native range or not numeric; a step handles both as Redis does.
     return reply.code === "NOT_AN_INTEGER" ? undefined : errorOf(reply);

@@ -20,7 +20,7 @@ export class ScriptPipeline {
   }
 
   /** Whether a request has to wait for those in flight. */
-  holdsUp(client: Client, command: Command, args: Args): boolean {
+  delays(client: Client, command: Command, args: Args): boolean {
     if (this.inFlight === 0 || command.name === "multi") return false;
     return this.inFlight >= inFlightMax || !mayQueue(client, command, args);
   }
@@ -30,7 +30,7 @@ export class ScriptPipeline {
 export function mayQueue(client: Client, command: Command, args: Args): boolean {
   if (command.name !== "exec" && !isScript(command)) return false;
   const { namespace, tracker, transaction, services } = client;
-  const { isImported, isUnused, tag, slotOf } = services.data.options.facts.of(namespace);
+  const { isImported, isUnused, tag, slotOf } = services.data.options.meta.of(namespace);
   if (tracker !== undefined || isImported || isUnused) return false;
   const isOneSlot = tag !== undefined;
   if (command.name === "exec") {

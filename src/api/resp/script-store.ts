@@ -67,7 +67,7 @@ export class ScriptStore {
   }
 
   /** Caches an EVAL script on this node, and returns its digest. */
-  keep(source: Uint8Array): string {
+  add(source: Uint8Array): string {
     const sha = digestOf(source);
     if (this.get(sha) === undefined) this.#evaluated.add(sha, source);
     return sha;
@@ -94,13 +94,13 @@ export class ScriptStore {
     return this.#loaded.get(sha) ?? this.#evaluated.get(sha);
   }
 
-  forget(): void {
+  flush(): void {
     this.#loaded.clear();
     this.#evaluated.clear();
   }
 
-  async forgetEverywhere(): Promise<void> {
-    this.forget();
+  async flushCluster(): Promise<void> {
+    this.flush();
     await this.#peers.broadcast({ kind: "forget-scripts" });
   }
 }

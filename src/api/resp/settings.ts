@@ -3,30 +3,30 @@
 
 import type { Action } from "../../model/access.js";
 import { matchesGlob } from "../../model/glob.js";
-import { settingOfLetters, shownLetters } from "../../redis/key-events.js";
+import { formatEventFlags, parseEventFlags } from "../../redis/key-events.js";
 import { bytesOf, CommandError } from "../../redis/types/args.js";
 import type { ErrorReply } from "../../resp/reply.js";
 import { errorOf } from "./data.js";
-import { chosenPolicy, redisPolicyOf } from "./database/eviction-setting.js";
+import { redisPolicyOf, resolvePolicy } from "./database/eviction-setting.js";
 import type { Databases } from "./databases.js";
 
-const inNamespaces = "memory limits are per namespace; see cachectl namespace set";
-const inNodes =
+const namespaceHint = "memory limits are per namespace; see cachectl namespace set";
+const nodeHint =
   "persistence and network settings are managed by the node; see docs/operations/monitoring.md";
 
 /** Settings with a fixed value, each with a suggested alternative to changing it. */
 const fixed: Readonly<Record<string, readonly [value: string, instead: string]>> = {
-  save: ["", inNodes],
-  appendonly: ["no", inNodes],
+  save: ["", nodeHint],
+  appendonly: ["no", nodeHint],
   databases: ["16", "set redis_db on a namespace to make it a database"],
-  maxmemory: ["0", inNamespaces],
-  "proto-max-bulk-len": ["8388608", inNodes],
+  maxmemory: ["0", namespaceHint],
+  "proto-max-bulk-len": ["8388608", nodeHint],
   requirepass: ["", "users authenticate with tokens; see cachectl user"],
-  timeout: ["0", inNodes],
+  timeout: ["0", nodeHint],
 };
 
 /** Settings that are stored but have no effect, with Redis's defaults. */
-const remembered: Readonly<Record<string, string>> = {
+const inert: Readonly<Record<string, string>> = {
   "active-expire-effort": "1",
   activerehashing: "yes",
   "busy-reply-threshold": "5000",
@@ -105,19 +105,19 @@ function mayChangeEvents(client: Client, namespace: string): boolean {
 /** `notify-keyspace-events` is server-wide in Redis, so it applies to all permitted databases. */
 const keyspaceEventsSetting: LiveSetting = {
   read: ({ services, namespace }) =>
-    shownLetters(services.databases.configOf(namespace).keyspaceEvents),
+    formatEventFlags(services.databases.configOf(namespace).keyspaceEvents),
   denial: (client, namespace) =>
     mayChangeEvents(client, namespace) ? undefined : client.denial("write", namespace),
   problem: (value) =>
-    settingOfLetters(value) === undefined
+    parseEventFlags(value) === undefined
       ? "Invalid event class character. Use 'Ag$lshzxeKEtdn'."
       : undefined,
   write: async (value, client) => {
     const { databases } = client.services;
-    if (databases.isUnused(client.namespace)) await databases.begin(client.namespace);
+    if (databases.isUnused(client.namespace)) await databases.create(client.namespace);
     for (const [, namespace] of databases.all()) {
       if (!mayChangeEvents(client, namespace)) continue;
-      const keyspaceEvents = settingOfLetters(value) ?? "none";
+      const keyspaceEvents = parseEventFlags(value) ?? "none";
       const failure = await databases.configure(namespace, { keyspaceEvents });
       if (failure !== undefined) throw new CommandError(errorOf(failure).text);
     }
@@ -132,16 +132,16 @@ const evictionSetting: LiveSetting = {
       ? undefined
       : client.denial("operate", namespace),
   problem: (value, { services, namespace }) => {
-    const chosen = chosenPolicy(value, namespace, services.databases.configOf(namespace));
-    return "problem" in chosen ? chosen.problem : undefined;
+    const resolved = resolvePolicy(value, namespace, services.databases.configOf(namespace));
+    return "problem" in resolved ? resolved.problem : undefined;
   },
   write: async (value, { services: { databases }, namespace }) => {
     if (value.toLowerCase() === redisPolicyOf(databases.configOf(namespace))) return;
-    if (databases.isUnused(namespace)) await databases.begin(namespace);
+    if (databases.isUnused(namespace)) await databases.create(namespace);
     // The namespace may have been changed meanwhile.
-    const chosen = chosenPolicy(value, namespace, databases.configOf(namespace));
-    if ("problem" in chosen) throw new CommandError(`ERR ${chosen.problem}`);
-    const failure = await databases.configure(namespace, { eviction: chosen.policy });
+    const resolved = resolvePolicy(value, namespace, databases.configOf(namespace));
+    if ("problem" in resolved) throw new CommandError(`ERR ${resolved.problem}`);
+    const failure = await databases.configure(namespace, { eviction: resolved.policy });
     if (failure !== undefined) throw new CommandError(errorOf(failure).text);
   },
 };
@@ -162,7 +162,7 @@ export function liveSettings(
 
 export class Settings {
   readonly #live: Readonly<Record<string, LiveSetting>>;
-  readonly #values = new Map(Object.entries(remembered));
+  readonly #values = new Map(Object.entries(inert));
 
   constructor(live: Readonly<Record<string, LiveSetting>>) {
     this.#live = live;
@@ -174,7 +174,7 @@ export class Settings {
     client: Client,
   ): (readonly [name: string, value: string])[] {
     const globs = patterns.map((pattern) => bytesOf(pattern.toLowerCase()));
-    const names = [fixed, remembered, aliases, this.#live].flatMap((all) => Object.keys(all));
+    const names = [fixed, inert, aliases, this.#live].flatMap((all) => Object.keys(all));
     return names
       .filter((name) => globs.some((glob) => matchesGlob(glob, bytesOf(name))))
       .sort()
@@ -186,12 +186,13 @@ export class Settings {
    * @param args the alternating names and values of CONFIG SET
    */
   denial(args: readonly string[], client: Client, namespace: string): ErrorReply | undefined {
-    for (const [given, value] of pairsOf(args)) {
-      const name = given.toLowerCase();
-      const own = Object.hasOwn(this.#live, name) ? this.#live[name]?.denial : undefined;
+    for (const [rawName, value] of pairsOf(args)) {
+      const name = rawName.toLowerCase();
+      const custom = Object.hasOwn(this.#live, name) ? this.#live[name]?.denial : undefined;
       // Applications often set the current value, which does not affect other clients.
-      if (own === undefined && this.#valueOf(name, client) === value) continue;
-      const denial = own === undefined ? client.denial("operate") : own(client, namespace, value);
+      if (custom === undefined && this.#valueOf(name, client) === value) continue;
+      const denial =
+        custom === undefined ? client.denial("operate") : custom(client, namespace, value);
       if (denial !== undefined) return denial;
     }
     return undefined;
@@ -205,8 +206,8 @@ export class Settings {
   async change(args: readonly string[], client: Client): Promise<void> {
     const pairs = pairsOf(args);
     for (const [name, value] of pairs) this.#check(name.toLowerCase(), value, client);
-    for (const [given, value] of pairs) {
-      const name = aliases[given.toLowerCase()] ?? given.toLowerCase();
+    for (const [rawName, value] of pairs) {
+      const name = aliases[rawName.toLowerCase()] ?? rawName.toLowerCase();
       if (Object.hasOwn(this.#live, name)) await this.#live[name]?.write(value, client);
       else if (this.#values.has(name)) this.#values.set(name, value);
     }
@@ -219,15 +220,16 @@ export class Settings {
   }
 
   #check(name: string, value: string, client: Client): void {
-    const present = this.#valueOf(name, client);
-    if (present === undefined) {
+    const current = this.#valueOf(name, client);
+    if (current === undefined) {
       const what = "Unknown option or number of arguments for CONFIG SET";
       throw new CommandError(`ERR ${what} - '${name}'`);
     }
     // Tools often set the current value as a precaution.
-    if (present === value) return;
-    const own = this.#live[name]?.problem;
-    const problem = own === undefined ? problemOf(name, { present, value }) : own(value, client);
+    if (current === value) return;
+    const custom = this.#live[name]?.problem;
+    const problem =
+      custom === undefined ? problemOf(name, { current, value }) : custom(value, client);
     if (problem === undefined) return;
     const where = `(possibly related to argument '${name}')`;
     throw new CommandError(`ERR CONFIG SET failed ${where} - ${problem}`);
@@ -240,10 +242,10 @@ function pairsOf(args: readonly string[]): (readonly [name: string, value: strin
 
 function problemOf(
   name: string,
-  { present, value }: { readonly present: string; readonly value: string },
+  { current, value }: { readonly current: string; readonly value: string },
 ): string | undefined {
   if (Object.hasOwn(fixed, name)) return fixed[name]?.[1];
-  if (/^(?:yes|no)$/.test(present)) {
+  if (/^(?:yes|no)$/.test(current)) {
     return /^(?:yes|no)$/i.test(value) ? undefined : "argument must be 'yes' or 'no'";
   }
   return /^-?\d{1,15}$/.test(value) ? undefined : "argument couldn't be parsed into an integer";

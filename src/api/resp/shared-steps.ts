@@ -5,7 +5,7 @@ import type { ErrorCode } from "../../model/cache-error.js";
 import type { CommandGroup, ItemCommand } from "../../redis/commands/command.js";
 import { mayShareStep } from "../../redis/pipeline-step.js";
 import type { Client } from "./client.js";
-import type { Facts } from "./namespace-facts.js";
+import type { NamespaceMeta } from "./namespace-meta.js";
 import type { SlotCommand } from "./slot-queues.js";
 
 /** Limits on a step's commands and bytes, since the primary serves no other client meanwhile. */
@@ -18,7 +18,7 @@ const pipelinesSince = 3;
 const readPipelinesSince = 5;
 
 /** Errors that a single command of a step may have caused. The step had no effect. */
-export const refusalsOfOne: ReadonlySet<ErrorCode | undefined> = new Set([
+export const perCommandErrors: ReadonlySet<ErrorCode | undefined> = new Set([
   "INVALID_ARGUMENT",
   "KEY_TOO_LARGE",
   "ITEM_TOO_LARGE",
@@ -43,9 +43,9 @@ const collectionGroups: ReadonlySet<CommandGroup> = new Set([
  * key's last change, which excludes commands that invalidate keys, and namespaces where overwrites
  * and first writes have different write concerns.
  */
-export function mayJoin({ writes, waitMs, group }: ItemCommand, facts: Facts): boolean {
+export function mayJoin({ writes, waitMs, group }: ItemCommand, meta: NamespaceMeta): boolean {
   if (writes !== true || waitMs !== undefined || !collectionGroups.has(group)) return false;
-  const { emitsEvents, isImported, isUnused, config } = facts;
+  const { emitsEvents, isImported, isUnused, config } = meta;
   return !emitsEvents() && !isImported && !isUnused && config.writeConcern !== "coherent";
 }
 
@@ -53,24 +53,32 @@ export function mayJoin({ writes, waitMs, group }: ItemCommand, facts: Facts): b
  * Whether a read need not keep its order relative to other reads: a replica, an origin's loader or
  * an import's source may serve it, or the cluster version cannot batch reads.
  */
-export function isUnorderedRead({ command }: SlotCommand, client: Client, facts: Facts): boolean {
-  if (isServedElsewhere(command, client, facts)) return true;
-  return command.writes !== true && facts.clusterVersion < readPipelinesSince;
+export function isUnorderedRead(
+  { command }: SlotCommand,
+  client: Client,
+  meta: NamespaceMeta,
+): boolean {
+  if (isServedElsewhere(command, client, meta)) return true;
+  return command.writes !== true && meta.clusterVersion < readPipelinesSince;
 }
 
-function isServedElsewhere(command: ItemCommand, client: Client, facts: Facts): boolean {
+function isServedElsewhere(command: ItemCommand, client: Client, meta: NamespaceMeta): boolean {
   if (command.writes === true) return false;
-  if (command.operation === "get" && facts.config.origin === "read_through") return true;
-  return client.readMode !== "linearizable" || !hasPipelines(facts);
+  if (command.operation === "get" && meta.config.origin === "read_through") return true;
+  return client.readMode !== "linearizable" || !hasPipelines(meta);
 }
 
 /** How many commands at the head of a remote slot's queue may share a step. */
-export function sharedLength(queue: readonly SlotCommand[], client: Client, facts: Facts): number {
+export function sharedLength(
+  queue: readonly SlotCommand[],
+  client: Client,
+  meta: NamespaceMeta,
+): number {
   const first = queue[0];
-  if (first === undefined || queue.length === 1 || !hasPipelines(facts)) return 1;
+  if (first === undefined || queue.length === 1 || !hasPipelines(meta)) return 1;
   const isWrite = first.command.writes === true;
   // Events and tracked keys would make the result too large for its record.
-  if (isWrite && (facts.emitsEvents() || client.tracker !== undefined || client.isImporter))
+  if (isWrite && (meta.emitsEvents() || client.tracker !== undefined || client.isImporter))
     return 1;
   let bytes = 0;
   const end = queue.findIndex((one, at) => {
@@ -78,13 +86,13 @@ export function sharedLength(queue: readonly SlotCommand[], client: Client, fact
     for (const arg of args) bytes += arg.length;
     if (at === (isWrite ? writesMax : readsMax) || bytes > stepBytesMax || at === first.sharedMax)
       return true;
-    if (one.repeats || one.isPaused || isServedElsewhere(command, client, facts)) return true;
+    if (one.repeats || one.isPaused || isServedElsewhere(command, client, meta)) return true;
     if (isWrite) return !mayShareStep(command, args);
     return command.writes === true || isTracked !== first.isTracked;
   });
   return end < 0 ? queue.length : Math.max(1, end);
 }
 
-function hasPipelines({ clusterVersion, isRelayed, isUnused }: Facts): boolean {
+function hasPipelines({ clusterVersion, isRelayed, isUnused }: NamespaceMeta): boolean {
   return clusterVersion >= pipelinesSince && !isRelayed && !isUnused;
 }

@@ -9,7 +9,7 @@ import { slotCount } from "../../model/slot.js";
 import type { ItemCommand } from "../../redis/commands/command.js";
 import type { Args } from "../../redis/types/args.js";
 import type { Reply } from "../../resp/reply.js";
-import type { Due } from "./replies-due.js";
+import type { ReplyEntry } from "./reply-queue.js";
 
 /** A command whose keys are in one slot, or one slot's part of a command. */
 export type SlotCommand = {
@@ -21,7 +21,7 @@ export type SlotCommand = {
   /** Whether its reply is merged with others, and so must be encoded. */
   readonly isPart: boolean;
   /** The request's reply queue entry; undefined while the request is being started. */
-  due: Due | undefined;
+  due: ReplyEntry | undefined;
   /** Receives the reply of a part. */
   resolve: ((reply: Reply) => void) | undefined;
   /**
@@ -78,13 +78,13 @@ export class SlotQueues {
   }
 
   /** On a free slot, the command waits for {@link flush}, so that others can join it. */
-  add(one: SlotCommand): void {
+  add(entry: SlotCommand): void {
     this.#queues ??= new Map();
-    const queue = this.#queues.get(one.slot);
-    if (queue !== undefined) queue.push(one);
+    const queue = this.#queues.get(entry.slot);
+    if (queue !== undefined) queue.push(entry);
     else {
-      this.#queues.set(one.slot, [one]);
-      if (!this.#isInRun(one.slot)) this.#unstarted.push(one.slot);
+      this.#queues.set(entry.slot, [entry]);
+      if (!this.#isInRun(entry.slot)) this.#unstarted.push(entry.slot);
     }
   }
 
@@ -102,12 +102,12 @@ export class SlotQueues {
     for (const { slot } of commands) bits[slot >> 3] = (bits[slot >> 3] ?? 0) | (1 << (slot & 7));
   }
 
-  /** @param repeated the run's commands to retry, ahead of those queued behind it */
-  releaseAll(commands: readonly { readonly slot: Slot }[], repeated: SlotCommand[]): void {
-    for (const one of repeated.reverse()) {
-      const queue = this.#queues?.get(one.slot);
-      if (queue === undefined) this.add(one);
-      else queue.unshift(one);
+  /** @param retries the run's commands to retry, ahead of those queued behind it */
+  releaseAll(commands: readonly { readonly slot: Slot }[], retries: SlotCommand[]): void {
+    for (const entry of retries.reverse()) {
+      const queue = this.#queues?.get(entry.slot);
+      if (queue === undefined) this.add(entry);
+      else queue.unshift(entry);
     }
     const bits = this.#inRuns as Uint8Array;
     for (const { slot } of commands) {
@@ -117,15 +117,15 @@ export class SlotQueues {
     }
   }
 
-  resume(one: SlotCommand): void {
-    one.isPaused = false;
+  resume(entry: SlotCommand): void {
+    entry.isPaused = false;
     this.#host.wake();
   }
 
   /** Drops a command, unless it has started. */
-  remove(one: SlotCommand): void {
-    const queue = this.#queues?.get(one.slot) ?? [];
-    if (queue.includes(one)) queue.splice(queue.indexOf(one), 1);
+  remove(entry: SlotCommand): void {
+    const queue = this.#queues?.get(entry.slot) ?? [];
+    if (queue.includes(entry)) queue.splice(queue.indexOf(entry), 1);
   }
 
   #isInRun(slot: Slot): boolean {

@@ -5,7 +5,7 @@ import { emptyBytes, fromUtf8 } from "../../base/bytes.js";
 import type { Slot } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import {
-  type Described,
+  type CommandInfo,
   type ItemCommand,
   keyIndexesOf,
   type SlotOf,
@@ -18,7 +18,7 @@ import { andThen, type MaybeAsync } from "./maybe-async.js";
 import { forSlots } from "./slot-rounds.js";
 
 /** The part of a command that concerns one slot. */
-export type Share = {
+export type SlotKeys = {
   readonly slot: Slot;
   /** The first key in this slot. */
   readonly key: Uint8Array;
@@ -27,31 +27,32 @@ export type Share = {
 };
 
 /** The keys of a command by slot, in the order of their first appearance. */
-export function sharesOf(command: Described, args: Args, slotOf: SlotOf): Share[] {
-  const shares = new Map<Slot, Share>();
+export function groupBySlot(command: CommandInfo, args: Args, slotOf: SlotOf): SlotKeys[] {
+  const groups = new Map<Slot, SlotKeys>();
   for (const at of keyIndexesOf(command, args)) {
     const key = args[at] ?? emptyBytes;
     const slot = slotOf(key);
-    const share = shares.get(slot);
-    if (share === undefined) shares.set(slot, { slot, key, indexes: [at] });
-    else share.indexes.push(at);
+    const group = groups.get(slot);
+    if (group === undefined) groups.set(slot, { slot, key, indexes: [at] });
+    else group.indexes.push(at);
   }
-  return [...shares.values()];
+  return [...groups.values()];
 }
 
 /** Builds the arguments of the subcommand for one slot. */
-export function commandOfShare({ keys }: ItemCommand, args: Args, { indexes }: Share): Args {
+export function argsForSlot({ keys }: ItemCommand, args: Args, { indexes }: SlotKeys): Args {
   const step = keys !== undefined && "first" in keys ? keys.step : 1;
-  const own = [args[0] ?? emptyBytes];
-  for (const at of indexes) for (let i = 0; i < step; i++) own.push(args[at + i] ?? emptyBytes);
-  return own;
+  const slotArgs = [args[0] ?? emptyBytes];
+  for (const at of indexes)
+    for (let i = 0; i < step; i++) slotArgs.push(args[at + i] ?? emptyBytes);
+  return slotArgs;
 }
 
 /** Runs a command slot by slot, in rounds. @param run returns an encoded reply */
-export function runShares(
+export function runPerSlot(
   command: ItemCommand,
   args: Args,
-  shares: readonly Share[],
+  groups: readonly SlotKeys[],
   run: (args: Args, slot: Slot) => MaybeAsync<Reply>,
 ): MaybeAsync<Reply> {
   let [received, sent] = [0, 0];
@@ -62,13 +63,13 @@ export function runShares(
     excess ??= errorOf(tooLong(limits.respSpreadReplyBytesMax));
     return excess;
   };
-  const runShare = (share: Share): MaybeAsync<Reply> => {
-    if (command.spread === "ok") for (const at of share.indexes) sent += args[at + 1]?.length ?? 0;
-    return excess ?? andThen(run(commandOfShare(command, args, share), share.slot), bounded);
+  const runGroup = (group: SlotKeys): MaybeAsync<Reply> => {
+    if (command.spread === "ok") for (const at of group.indexes) sent += args[at + 1]?.length ?? 0;
+    return excess ?? andThen(run(argsForSlot(command, args, group), group.slot), bounded);
   };
   const values = { bytes: () => received + sent, isRead: !command.writes };
-  const replies = forSlots(shares, runShare, command.spread === "sum" ? undefined : values);
-  return andThen(replies, (all) => joinShares(command, shares, all));
+  const replies = forSlots(groups, runGroup, command.spread === "sum" ? undefined : values);
+  return andThen(replies, (all) => mergeReplies(command, groups, all));
 }
 
 const minus = 0x2d;
@@ -77,11 +78,11 @@ const newline = 0x0a;
 
 /**
  * Combines the per-slot replies, or returns the first error among them.
- * @param replies the reply to each slot's {@link commandOfShare}
+ * @param replies the reply to each slot's {@link argsForSlot}
  */
-export function joinShares(
+export function mergeReplies(
   { spread }: ItemCommand,
-  shares: readonly Share[],
+  groups: readonly SlotKeys[],
   replies: readonly Reply[],
 ): Reply {
   for (const one of replies) if (isError(one) || encodedBytes(one)[0] === minus) return one;
@@ -91,8 +92,8 @@ export function joinShares(
     return counts.reduce((sum, count) => sum + Number(count), 0);
   }
   // Every argument is a key, so a key's position is also the position of its reply.
-  const items = new Array<Reply>(shares.reduce((sum, { indexes }) => sum + indexes.length, 0));
-  shares.forEach(({ indexes }, at) => {
+  const items = new Array<Reply>(groups.reduce((sum, { indexes }) => sum + indexes.length, 0));
+  groups.forEach(({ indexes }, at) => {
     const list = encodedBytes(replies[at] ?? null);
     let start = list.indexOf(newline) + 1;
     for (const index of indexes) {

@@ -18,10 +18,10 @@ export function enqueue(
   bytes: number,
 ): Reply {
   transaction.bytes += bytes;
-  const isTooMuch =
+  const isTooLarge =
     transaction.bytes > limits.respRequestBytesMax ||
     transaction.queued.length >= limits.respQueuedCommandsMax;
-  if (isTooMuch) {
+  if (isTooLarge) {
     transaction.queued.length = 0;
     transaction.bytes = 0;
     transaction.failed = true;

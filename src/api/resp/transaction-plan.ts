@@ -11,7 +11,7 @@ import type { WatchedKey } from "./client.js";
 import { type Client, type Command, isClientCommand, type Queued } from "./client.js";
 import { isScript, noScript, type ScriptCall, scriptCallOf } from "./commands/scripting.js";
 import type { Database } from "./databases.js";
-import { commandOfShare, joinShares, sharesOf } from "./spread.js";
+import { argsForSlot, groupBySlot, mergeReplies } from "./spread.js";
 
 /** A command, a script, or one slot's part of a multi-slot command. */
 export type Piece = {
@@ -55,7 +55,7 @@ export type TransactionPlan = {
 export const bulkCommandsMin = 64;
 
 const neverBetweenUnits: readonly string[] = ["pubsub", "cluster", "connection"];
-const withoutItems = new Set(
+const keylessCommands = new Set(
   "time role command module function slowlog wait waitaof unwatch".split(" "),
 );
 
@@ -63,7 +63,7 @@ const withoutItems = new Set(
 export function isIndependent(command: Command): boolean {
   const { name, group } = command;
   if (!isClientCommand(command)) return true;
-  return neverBetweenUnits.includes(group) || withoutItems.has(name);
+  return neverBetweenUnits.includes(group) || keylessCommands.has(name);
 }
 
 export function isBarrier(stage: Stage): boolean {
@@ -117,30 +117,30 @@ class Planner {
     const position = ++this.#position;
     // Every command carries its database.
     if (command.name === "select") {
-      this.#ownUnit();
+      this.#newUnit();
       return () => ok;
     }
     if (isScript(command)) return this.#addScript(queued);
     if (command.name === "script") this.#areScriptsChanged = true;
     if (isClientCommand(command)) return this.#addSingle(queued);
-    const shares = sharesOf(command, args, this.#slots.slotsOf(namespace));
-    const [only] = shares;
+    const groups = groupBySlot(command, args, this.#slots.slotsOf(namespace));
+    const [only] = groups;
     // Such as OBJECT HELP.
     if (only === undefined) return this.#addSingle(queued);
-    if (shares.length === 1)
+    if (groups.length === 1)
       return this.#addPiece(queued, only, { command, args, unit: this.#unit });
-    const unit = this.#ownUnit();
-    const replies = shares.map((share) => {
-      const { pieces } = this.#stepFor(queued, share);
+    const unit = this.#newUnit();
+    const replies = groups.map((group) => {
+      const { pieces } = this.#stepFor(queued, group);
       const own: Reply[] = [];
-      const part = commandOfShare(command, args, share);
+      const part = argsForSlot(command, args, group);
       pieces.push({ command, args: part, unit, position, replies: own });
       return own;
     });
     return () =>
-      joinShares(
+      mergeReplies(
         command,
-        shares,
+        groups,
         replies.map(([reply = null]) => reply),
       );
   }
@@ -151,7 +151,7 @@ class Planner {
   }
 
   /** Allocates a unit number that no other command shares. */
-  #ownUnit(): number {
+  #newUnit(): number {
     this.#unit += 2;
     return this.#unit - 1;
   }
@@ -177,7 +177,7 @@ class Planner {
     // The command determines its slot at run time, or first reads keys of other slots.
     if (slot === undefined || slots.size > 1) return this.#addSingle(queued);
     const [key = emptyBytes] = keys;
-    return this.#addPiece(queued, { slot, key }, { command, args, script, unit: this.#ownUnit() });
+    return this.#addPiece(queued, { slot, key }, { command, args, script, unit: this.#newUnit() });
   }
 
   #addPiece(
@@ -212,7 +212,7 @@ class Planner {
 
   #addSingle(single: Queued): () => Reply {
     const replies: Reply[] = [];
-    if (!neverBetweenUnits.includes(single.command.group)) this.#ownUnit();
+    if (!neverBetweenUnits.includes(single.command.group)) this.#newUnit();
     const stage = { single, position: this.#position, replies };
     if (isIndependent(single.command)) this.#deferred.push(stage);
     // It must see the earlier commands, and none of the later ones.

@@ -15,7 +15,7 @@ import {
   commandsOf,
   errorOf,
   type Rejection,
-  type StepHow,
+  type StepOptions,
   type StepResponse,
   tooLongForStep,
 } from "./data.js";
@@ -40,19 +40,19 @@ const watchFailed: Reply = { kind: "no-list" };
 const watchFailedLate = errorReply(
   "ERR a watched key changed after earlier commands of the transaction had already run",
 );
-const watchedApart =
+const watchCrossSlot =
   "CROSSSLOT Watched keys and the transaction's keys must be in one " +
   "slot; give them a common {tag}, or use a namespace with one_slot=true";
 
 /** The maximum scripts per step. More would block the node for too long. */
-const scriptsTogetherMax = 256;
+const scriptsPerStepMax = 256;
 /** The cluster version from which a step may have several scripts. */
 const mixedSince = 3;
 /** From this cluster version on, a script's own error is a reply, and the script is undone. */
 const undoneSince = 4;
 
 /** Matches ITEM_TOO_LARGE errors about a single item rather than the size of a step. */
-const ofOneItem = /^ERR (?:value has|the item's footprint)/;
+const singleItemError = /^ERR (?:value has|the item's footprint)/;
 
 /** Before `undoneSince`: matches errors of scripts that Redis would have run. Do not reword. */
 const notInRedis = /^CROSSSLOT |has had no effect/;
@@ -80,7 +80,7 @@ export function runTransaction(
 
 /** The first key of a transaction of data commands on one slot, which needs no plan. */
 function keyOfOnlyStep(client: Client, queued: readonly Queued[]): Uint8Array | undefined {
-  const { slotOf } = client.services.data.options.facts.of(client.namespace);
+  const { slotOf } = client.services.data.options.meta.of(client.namespace);
   let first: Uint8Array | undefined;
   let slot: Slot | undefined;
   for (const { command, args, namespace } of queued) {
@@ -105,8 +105,14 @@ function runOnlyStep(
   const { data } = client.services;
   const work = commandsOf(queued.map(({ args }) => args));
   const isRead = queued.every(({ command }) => command.writes !== true);
-  const how = { work, isRead, keeps: cachesReads(client), isForReplicas: false, turn: undefined };
-  return andThen(data.step(client, key, how), repliesOrError);
+  const options = {
+    work,
+    isRead,
+    isCached: cachesReads(client),
+    isForReplicas: false,
+    turn: undefined,
+  };
+  return andThen(data.step(client, key, options), repliesOrError);
 }
 
 function repliesOrError(response: StepResponse): Reply {
@@ -128,7 +134,7 @@ function runStages(
   const writes = ({ pieces }: SlotStep): boolean =>
     pieces.some(({ script }) => script?.isRead === false);
   if (watched.length > 0 && guard.step === undefined && stepsOf(stages).some(writes)) {
-    return errorReply(watchedApart);
+    return errorReply(watchCrossSlot);
   }
   const run = new TransactionRun(client, guard);
   const restore = (): void => {
@@ -178,14 +184,15 @@ function slotRejection(
   if (client.kind === "proxy" && watched.length === 0) return undefined;
   const slotsOf = (namespace: string, keys: readonly Uint8Array[]): Set<string> =>
     new Set(keys.map((key) => `${namespace} ${data.options.slots.slotsOf(namespace)(key)}`));
-  const onItems = queued
+  const dataSlots = queued
     .filter(({ command }) => !isClientCommand(command))
     .map(({ namespace, command, args }) => slotsOf(namespace, keysOf(command, args)))
     .filter(({ size }) => size > 0);
   // A watch is checked atomically with one step. Commands of several slots may follow that step.
-  const [first, ...others] = onItems.flatMap((slots) => (slots.size === 1 ? [...slots] : []));
+  const [first, ...others] = dataSlots.flatMap((slots) => (slots.size === 1 ? [...slots] : []));
   for (const { namespace, key } of watched) others.push(...slotsOf(namespace, [key]));
-  if (onItems.length > 0 && others.some((slot) => slot !== first)) return errorReply(watchedApart);
+  if (dataSlots.length > 0 && others.some((slot) => slot !== first))
+    return errorReply(watchCrossSlot);
   const keys = queued.flatMap(({ command, args }) => keysOf(command, args));
   const moved = keys.map((key) => data.redirection(client, key)).find((one) => one !== undefined);
   if (moved === undefined) return undefined;
@@ -196,7 +203,7 @@ class TransactionRun {
   readonly #client: Client;
   readonly #watched: readonly WatchedKey[];
   readonly #guard: WatchGuard;
-  readonly #keeps: boolean;
+  readonly #isCached: boolean;
   /** Whether any command of the transaction may have written so far. */
   #hasWritten = false;
   /** Rejections by namespace and slot, or by namespace alone if the slot is unknown. */
@@ -208,7 +215,7 @@ class TransactionRun {
     this.#client = client;
     this.#guard = guard;
     this.#watched = guard.watched;
-    this.#keeps = cachesReads(client);
+    this.#isCached = cachesReads(client);
   }
 
   /** Returns the reply of EXEC if the transaction was aborted as a whole. */
@@ -247,8 +254,12 @@ class TransactionRun {
     const { kind, version, tracker, services } = this.#client;
     for (const one of this.#watched) {
       const { key, namespace } = one;
-      const how = { work: commandsOf([]), isRead: true, watched: [one] };
-      const response = await services.data.step({ kind, version, tracker, namespace }, key, how);
+      const options = { work: commandsOf([]), isRead: true, watched: [one] };
+      const response = await services.data.step(
+        { kind, version, tracker, namespace },
+        key,
+        options,
+      );
       if ("kind" in response) return response;
       if (response.isAborted) return watchFailed;
     }
@@ -279,22 +290,22 @@ class TransactionRun {
 
   /** Runs the units of a step one by one. If the first did not run, returns the reason. */
   async #runUnits(step: SlotStep, watched: readonly WatchedKey[]): Promise<Reply | undefined> {
-    let noneRan: Reply | undefined;
+    let firstFailure: Reply | undefined;
     for (const [at, part] of unitsOf(step.pieces).entries()) {
       const checks = at === 0 || this.#guard.mayWrite(step.namespace, part);
       const response = await this.#send(step, part, checks ? watched : []);
       const ended = this.#storeUnit(step, part, response);
-      if (at === 0) noneRan = ended;
+      if (at === 0) firstFailure = ended;
       if (ended === watchFailed) break;
     }
-    return noneRan;
+    return firstFailure;
   }
 
   #mayJoin(namespace: string, pieces: readonly Piece[]): boolean {
     const { clusterVersion, imports } = this.#client.services.data.options;
     const scripts = pieces.filter(({ script }) => script !== undefined).length;
     if (scripts === 0) return true;
-    if (scripts > scriptsTogetherMax || clusterVersion() < mixedSince) return false;
+    if (scripts > scriptsPerStepMax || clusterVersion() < mixedSince) return false;
     return !imports.relays(namespace);
   }
 
@@ -304,7 +315,7 @@ class TransactionRun {
     if (clusterVersion() < undoneSince || imports.relays(namespace)) {
       return code === "ITEM_TOO_LARGE" || code === "INVALID_ARGUMENT";
     }
-    if (code !== "ITEM_TOO_LARGE" || ofOneItem.test(text)) return false;
+    if (code !== "ITEM_TOO_LARGE" || singleItemError.test(text)) return false;
     const keysMax = limits.longStepChangesMax;
     const hasTooManyKeys = ({ command, args }: Piece): boolean =>
       command.writes === true && !isScript(command) && keysOf(command, args).length > keysMax;
@@ -327,12 +338,18 @@ class TransactionRun {
     const earlier = this.#rejectionOf(step.namespace, [step.slot]);
     if (earlier !== undefined) return earlier;
     const isRead = pieces.every(({ command }) => command.writes !== true);
-    const defer: StepHow["defer"] = (at, publish) => {
+    const defer: StepOptions["defer"] = (at, publish) => {
       this.#messages.push({ position: pieces[at]?.position ?? 0, publish });
     };
-    const how = { work: workOf(pieces, step.key), isRead, keeps: this.#keeps, watched, defer };
+    const options = {
+      work: workOf(pieces, step.key),
+      isRead,
+      isCached: this.#isCached,
+      watched,
+      defer,
+    };
     select(this.#client, step);
-    return this.#client.services.data.step(this.#client, step.key, how);
+    return this.#client.services.data.step(this.#client, step.key, options);
   }
 
   #store(step: SlotStep, pieces: readonly Piece[], response: StepResponse): Reply | undefined {
@@ -375,8 +392,8 @@ class TransactionRun {
   #rejectionOf(namespace: string, slots: readonly Slot[]): ErrorReply | undefined {
     const rejected = this.#rejected?.get(namespace);
     if (rejected === undefined) return undefined;
-    const among = slots.length === 0 ? [...rejected.keys()] : [undefined, ...slots];
-    return rejected.get(among.find((slot) => rejected.has(slot)));
+    const candidates = slots.length === 0 ? [...rejected.keys()] : [undefined, ...slots];
+    return rejected.get(candidates.find((slot) => rejected.has(slot)));
   }
 }
 

@@ -10,13 +10,13 @@ import { lastIdsIn } from "../../redis/commands/stream-reads.js";
 import { type Args, bytesOf, textOf } from "../../redis/types/args.js";
 import { type ErrorReply, errorReply, isError, type Reply } from "../../resp/reply.js";
 import { Caller } from "../../service/request-context.js";
-import type { Data, DataClient, StepTurn } from "./data.js";
+import type { BlockingAttempt, Data, DataClient } from "./data.js";
 
 /** The interval at which a blocked request is resent to the primary. */
-const turnMs = 30_000;
+const renewalMs = 30_000;
 const timedOut: Reply = { kind: "no-list" };
 /** The replies to an unblocked client, unless its command has just produced a result. */
-const endings = {
+const unblockReplies = {
   timeout: timedOut,
   error: errorReply("UNBLOCKED client unblocked via CLIENT UNBLOCK"),
   // The client will retry on another node, and would mistake an early reply for a timeout.
@@ -24,10 +24,10 @@ const endings = {
 } satisfies Record<string, Reply>;
 
 /** Runs one client's blocking requests, one at a time. */
-export class Waits {
+export class BlockingState {
   readonly #id: ClientId;
   #lastSeq = 0;
-  #present: { readonly caller: Pick<Caller, "leave">; reply: Reply | undefined } | undefined;
+  #current: { readonly caller: Pick<Caller, "leave">; reply: Reply | undefined } | undefined;
 
   /** The command that is currently blocked. */
   awaited: { readonly command: ItemCommand; readonly args: Args } | undefined;
@@ -39,14 +39,14 @@ export class Waits {
 
   /** Whether a request is currently blocked. */
   get isWaiting(): boolean {
-    return this.#present !== undefined;
+    return this.#current !== undefined;
   }
 
   /** Unblocks the current request, normally or with an error. Returns false if there is none. */
-  end(how: keyof typeof endings | ErrorReply): boolean {
-    if (this.#present === undefined) return false;
-    this.#present.reply = typeof how === "string" ? endings[how] : how;
-    this.#present.caller.leave();
+  end(reason: keyof typeof unblockReplies | ErrorReply): boolean {
+    if (this.#current === undefined) return false;
+    this.#current.reply = typeof reason === "string" ? unblockReplies[reason] : reason;
+    this.#current.caller.leave();
     return true;
   }
 
@@ -54,10 +54,10 @@ export class Waits {
   begin(ms: number): { readonly signal: AbortSignal; readonly done: () => void } {
     const abort = new AbortController();
     const timer = ms === 0 ? undefined : setTimeout(() => abort.abort(), ms);
-    this.#present = { caller: { leave: () => abort.abort() }, reply: undefined };
+    this.#current = { caller: { leave: () => abort.abort() }, reply: undefined };
     const done = (): void => {
       clearTimeout(timer);
-      this.#present = undefined;
+      this.#current = undefined;
     };
     return { signal: abort.signal, done };
   }
@@ -70,14 +70,14 @@ export class Waits {
   ): Promise<Reply> {
     const { command, ms } = requested;
     const caller = new Caller();
-    let giveUp: ((reply: null) => void) | undefined;
+    let abort: ((reply: null) => void) | undefined;
     const leave = (): void => {
       // A read consumes nothing, so it need not wait for a remote primary to cancel it.
-      if (command.writes !== true) giveUp?.(null);
+      if (command.writes !== true) abort?.(null);
       caller.leave();
     };
-    const present = { caller: { leave }, reply: undefined as Reply | undefined };
-    this.#present = present;
+    const current = { caller: { leave }, reply: undefined as Reply | undefined };
+    this.#current = current;
     this.awaited = requested;
     const startedAt = performance.now();
     try {
@@ -85,26 +85,26 @@ export class Waits {
       if ("kind" in args) return args;
       // The first attempt always counts as not having waited, so it rejects keys of the wrong type.
       for (let waitedMs = 0; ; waitedMs = Math.ceil(performance.now() - startedAt)) {
-        const left = ms === 0 ? turnMs : Math.min(turnMs, ms - waitedMs);
+        const left = ms === 0 ? renewalMs : Math.min(renewalMs, ms - waitedMs);
         if (left <= 0) return timedOut;
-        if (present.reply !== undefined) return present.reply;
-        const turn = { ...this.#turn(), waitMs: left, waitedMs, caller };
+        if (current.reply !== undefined) return current.reply;
+        const turn = { ...this.#nextAttempt(), waitMs: left, waitedMs, caller };
         const reply = await new Promise<Reply>((resolve, reject) => {
-          giveUp = resolve;
+          abort = resolve;
           Promise.resolve(data.run(client, command, args, { turn })).then(resolve, reject);
         });
         // An element popped at the same moment must still be delivered to the client.
-        if (present.reply !== undefined) return isFound(reply) ? reply : present.reply;
-        if (!isNothing(reply)) return reply;
+        if (current.reply !== undefined) return hasResult(reply) ? reply : current.reply;
+        if (!isNull(reply)) return reply;
       }
     } finally {
       this.awaited = undefined;
-      this.#present = undefined;
+      this.#current = undefined;
     }
   }
 
   /** Each attempt takes effect once, even if its response is lost in a failover. */
-  #turn(): Pick<StepTurn, "identity"> {
+  #nextAttempt(): Pick<BlockingAttempt, "identity"> {
     const requestSeq = ++this.#lastSeq;
     return { identity: { clientId: this.#id, requestSeq, ackedUpTo: requestSeq - 1 } };
   }
@@ -142,13 +142,13 @@ function encodedIn(reply: Reply): Uint8Array | undefined {
 }
 
 /** Whether the reply is null, in either version of the protocol. */
-function isNothing(reply: Reply): boolean {
+function isNull(reply: Reply): boolean {
   const bytes = encodedIn(reply);
   if (bytes === undefined) return reply === null;
   return bytes[0] === 0x5f || bytes[1] === minus;
 }
 
-function isFound(reply: Reply): boolean {
+function hasResult(reply: Reply): boolean {
   const bytes = encodedIn(reply);
-  return bytes !== undefined && bytes[0] !== minus && !isNothing(reply);
+  return bytes !== undefined && bytes[0] !== minus && !isNull(reply);
 }

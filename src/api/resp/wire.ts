@@ -28,12 +28,12 @@ export type Wire = {
 };
 
 /** A client that another listener (HTTP or import) has already authenticated. */
-export type Visitor = {
+export type TunneledClient = {
   readonly caller: Caller;
   /** The client's rate limit; undefined if unlimited. */
   readonly rateLimiter: RateLimiter | undefined;
   /** Whether the connection lasts for one request only. */
-  readonly isBrief: boolean;
+  readonly isOneShot: boolean;
   /** The initial database and its namespace. Default: database 0. */
   readonly database?: number;
   readonly namespace?: string;
@@ -46,11 +46,11 @@ export type Visitor = {
 };
 
 /** The read-ahead limit for a blocked client. */
-const lateMax = { chunks: 4096, bytes: 1024 * 1024 };
+const readAheadMax = { chunks: 4096, bytes: 1024 * 1024 };
 
-export function hasRoomForMore(late: readonly Uint8Array[]): boolean {
-  const bytes = late.reduce((sum, { length }) => sum + length, 0);
-  return late.length < lateMax.chunks && bytes < lateMax.bytes;
+export function canReadAhead(backlog: readonly Uint8Array[]): boolean {
+  const bytes = backlog.reduce((sum, { length }) => sum + length, 0);
+  return backlog.length < readAheadMax.chunks && bytes < readAheadMax.bytes;
 }
 
 /** The time for a client to read its last replies, and then to disconnect. */
@@ -58,16 +58,16 @@ const lastReplyMs = 10_000;
 const lingerMs = 1000;
 
 /** Closes a connection gracefully, or forcibly if the client does not close its side. */
-export function takeLeave(socket: Wire): void {
-  const cutAfter = (ms: number) => setTimeout(() => socket.destroy(), ms);
-  let cut = cutAfter(lastReplyMs);
+export function closeGracefully(socket: Wire): void {
+  const destroyAfter = (ms: number) => setTimeout(() => socket.destroy(), ms);
+  let timer = destroyAfter(lastReplyMs);
   socket.end(() => {
-    clearTimeout(cut);
-    if (!socket.destroyed) cut = cutAfter(lingerMs);
+    clearTimeout(timer);
+    if (!socket.destroyed) timer = destroyAfter(lingerMs);
   });
   // Later requests are read and dropped: with unread bytes, the last reply could be lost.
   socket.resume();
-  socket.once("close", () => clearTimeout(cut));
+  socket.once("close", () => clearTimeout(timer));
 }
 
 /**

@@ -25,7 +25,7 @@ export class WrittenShards {
   /** The version of the map at the first of these writes. */
   #since = Number.POSITIVE_INFINITY;
 
-  note(namespace: string, shard: number, sequence: number, mapVersion: number): void {
+  record(namespace: string, shard: number, sequence: number, mapVersion: number): void {
     if (mapVersion < this.#since) this.#since = mapVersion;
     while (this.#last.length <= shard) this.#last.push(noSequence);
     const before = this.#last[shard] ?? noSequence;
@@ -44,7 +44,7 @@ export class WrittenShards {
    * the timeout expires, or the caller leaves. A negative result means that not even the primaries
    * have confirmed them.
    */
-  async copies(
+  async countReplicas(
     data: Data,
     wait: { readonly wanted: number; readonly signal: AbortSignal },
   ): Promise<number> {
@@ -90,20 +90,20 @@ export class WrittenShards {
       { version: 2, watched: [], isKept: false, work },
       data.options.clusterVersion(),
     );
-    const how = {
+    const options = {
       isRead: true,
       readMode: "linearizable",
       writeConcern: undefined,
       identity: undefined,
     } as const;
-    const response = await data.ask({ kind: "step", call, ...target, ...how });
+    const response = await data.execute({ kind: "step", call, ...target, ...options });
     if (response instanceof CacheError || response.kind !== "step") return unconfirmed;
     if (
       seen.some(
         (sequence) => ordinalOf(sequence) !== ordinalOf(response.fence.sequence as Sequence),
       )
     ) {
-      const check = await data.ask({ kind: "get", ...target, readMode: "linearizable", seen });
+      const check = await data.execute({ kind: "get", ...target, readMode: "linearizable", seen });
       if (check instanceof CacheError) return check.code === "WRITE_LOST" ? lost : unconfirmed;
     }
     return response.achieved - 1;

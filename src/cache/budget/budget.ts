@@ -9,7 +9,7 @@ import type { Handle } from "../eviction/item-access.js";
 import type { Namespace } from "../namespace.js";
 import type { Holder, ShardState } from "../shard-state.js";
 import type { Demand, Shortage } from "./demand.js";
-import { evictForGrants, makeNodeRoom } from "./node-room.js";
+import { evictForGrants, evictForNodes } from "./node-room.js";
 import { type Choice, type Shortfall, Victims } from "./victims.js";
 
 /**
@@ -58,7 +58,7 @@ export function evictionsFor(
   const writer = { state, namespace };
   return (
     enforceLimits(writer, demand, choice) ??
-    makeNodeRoom(writer, demand, choice) ??
+    evictForNodes(writer, demand, choice) ??
     choice.evictions
   );
 }

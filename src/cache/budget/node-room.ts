@@ -42,7 +42,11 @@ export function hasNodeRoom(
  * Adds victims until a write fits on all nodes. Returns undefined on success.
  * @param choice the victims already selected to meet the namespace's limits
  */
-export function makeNodeRoom(writer: Holder, demand: Demand, choice: Choice): Shortage | undefined {
+export function evictForNodes(
+  writer: Holder,
+  demand: Demand,
+  choice: Choice,
+): Shortage | undefined {
   const { state, namespace } = writer;
   const { bytes } = demand.growth;
   if (bytes <= 0) return undefined;
@@ -79,10 +83,10 @@ function fitOn(
   if (evicts && (isUnresponsive || !terms.defersToPeer)) {
     const { replaced, now } = demand;
     const need = { account, bytes: shortfall, max: limits.evictionsPerWriteMax, replaced, now };
-    const { left, isCutShort } = take(writer, need, choice);
+    const { left, isTruncated } = selectVictims(writer, need, choice);
     // The skipped items will be gone by the next selection, which covers this shortfall.
-    const isNearly = isCutShort && left - account.room <= terms.capacity * rankedFraction;
-    if (left <= 0 || isNearly) return undefined;
+    const isNearlyEnough = isTruncated && left - account.room <= terms.capacity * rankedFraction;
+    if (left <= 0 || isNearlyEnough) return undefined;
   }
   // ⚑ nobody-waits-for-silence
   if (isUnresponsive) return undefined;
@@ -98,8 +102,8 @@ export function evictForGrants(state: ShardState, max: number): readonly Evictio
     const before = choice.items.length;
     if (bytes <= 0 || before >= max) continue;
     const need = { account, bytes, max, replaced: [], now: 0 as ShardTime };
-    const { left, isCutShort } = take({ state }, need, choice);
-    account.isStuck = choice.items.length === before && !isCutShort;
+    const { left, isTruncated } = selectVictims({ state }, need, choice);
+    account.isStuck = choice.items.length === before && !isTruncated;
     account.shortBy = account.isStuck ? 0 : Math.max(0, account.shortBy - (bytes - left));
   }
   return choice.evictions;
@@ -123,11 +127,11 @@ type Need = {
 };
 
 /** Selects victims on one node, namespace by namespace. Returns the remaining shortfall. */
-function take(
+function selectVictims(
   { state, namespace }: { readonly state: ShardState; readonly namespace?: Namespace },
   need: Need,
   choice: Choice,
-): { readonly left: number; readonly isCutShort: boolean } {
+): { readonly left: number; readonly isTruncated: boolean } {
   const { account, max } = need;
   const shortfall = { bytes: need.bytes, items: 0 };
   const hugeBytes = account.terms.capacity * hugeFraction;
@@ -137,7 +141,7 @@ function take(
     // The ranking is recomputed if it was insufficient. Huge hot items are evicted last.
     const sparesFrom = round < 2 ? hugeBytes : Number.POSITIVE_INFINITY;
     for (const donor of ranking.donors) {
-      if (choice.items.length >= max) return { left: shortfall.bytes, isCutShort: true };
+      if (choice.items.length >= max) return { left: shortfall.bytes, isTruncated: true };
       const isOwn = donor.namespace.budget === namespace?.budget;
       const holder = isOwn ? { state, namespace } : donor;
       const scope = { account, sparesFrom };
@@ -147,22 +151,22 @@ function take(
       victims.takeColdest(isOwn ? need.now : (0 as ShardTime));
       ranking.left -= before - shortfall.bytes;
       if (shortfall.bytes <= 0 || victims.areTruncated) {
-        return { left: shortfall.bytes, isCutShort: victims.areTruncated };
+        return { left: shortfall.bytes, isTruncated: victims.areTruncated };
       }
     }
   }
-  return { left: shortfall.bytes, isCutShort: false };
+  return { left: shortfall.bytes, isTruncated: false };
 }
 
-function rankingFor(state: ShardState, account: RoomAccount, mustBeNew: boolean): Ranking {
+function rankingFor(state: ShardState, account: RoomAccount, forceRefresh: boolean): Ranking {
   const { evictsFixed, capacity } = account.terms;
-  const known = rankings.get(account);
+  const cached = rankings.get(account);
   const isValid =
-    known !== undefined &&
-    known.left > 0 &&
-    known.evictsFixed === evictsFixed &&
-    known.donors.every(({ namespace }) => namespace.budget.isShared && namespace.evicts);
-  if (isValid && !mustBeNew) return known;
+    cached !== undefined &&
+    cached.left > 0 &&
+    cached.evictsFixed === evictsFixed &&
+    cached.donors.every(({ namespace }) => namespace.budget.isShared && namespace.evicts);
+  if (isValid && !forceRefresh) return cached;
   const scored = [...state.memory.budgets.all()].flatMap((budget) => {
     // ⚑ pool-pays-first
     const mayDonate = evictsFixed || budget.weight > 0;

@@ -16,7 +16,7 @@ const fullPart = 0.05;
  * Past this threshold, the node is full for writes that are large relative to a primary's share of
  * the free space.
  */
-const nearlyFullPart = 0.2;
+const nearFullRatio = 0.2;
 /**
  * The limits on advance grants, per primary and in total. Unreachable primaries cannot return their
  * grants, which must not make an empty node look full.
@@ -35,7 +35,7 @@ const movedPart = 1 / 64;
 /** The fraction of the memory that new writes may take in replicas that cannot fit. */
 const rejectedPart = 1 / 64;
 /** The bytes to evict are assigned in this many increments. */
-const pieces = 16;
+const increments = 16;
 
 export type PlannedReplica = {
   readonly shard: ShardId;
@@ -98,10 +98,10 @@ export type RoomPlan = {
   readonly pinnedFill: number;
 };
 
-export function planRoom(whole: RoomBasis): RoomPlan {
+export function planRoom(input: RoomBasis): RoomPlan {
   // ⚑ followers-displace-nothing
-  const followers = whole.replicas.filter(({ isFollower }) => isFollower);
-  const basis = without(followers, whole);
+  const followers = input.replicas.filter(({ isFollower }) => isFollower);
+  const basis = without(followers, input);
   const { capacity, claimants } = basis;
   const { counted, paused, rejected, pinnedNeeded, taken } = admit(basis);
   // A node with only read replicas keeps them until an item cannot be allocated.
@@ -130,7 +130,7 @@ export function planRoom(whole: RoomBasis): RoomPlan {
   const grantable = free - unexplainedBytes(basis, counted);
   const spare = Math.max(0, grantable - capacity * fullPart) / Math.max(1, 2 * claimants.length);
   const evictsFrom =
-    free < fullBelow ? 0 : free < capacity * nearlyFullPart ? Math.ceil(spare) : capacity;
+    free < fullBelow ? 0 : free < capacity * nearFullRatio ? Math.ceil(spare) : capacity;
   const top = Math.max(0, ...donors.map(levelOf));
   const demands = claimants.map(({ isEvicting }, at) => {
     const donor = donors[at]!;
@@ -169,11 +169,11 @@ export function planRoom(whole: RoomBasis): RoomPlan {
   };
 }
 
-function without(some: readonly PlannedReplica[], basis: RoomBasis): RoomBasis {
-  if (some.length === 0) return basis;
-  const absent = new Set(some);
+function without(excluded: readonly PlannedReplica[], basis: RoomBasis): RoomBasis {
+  if (excluded.length === 0) return basis;
+  const absent = new Set(excluded);
   const replicas = basis.replicas.filter((replica) => !absent.has(replica));
-  return { ...basis, replicas, bytesHere: basis.bytesHere - sum(some, (one) => one.bytesHere) };
+  return { ...basis, replicas, bytesHere: basis.bytesHere - sum(excluded, (one) => one.bytesHere) };
 }
 
 /** The replicas that do not fit into this many bytes. Complete ones are kept first. */
@@ -217,13 +217,13 @@ function admit({ capacity, replicas, bytesHere }: RoomBasis) {
 
 /** Local usage that reports and grants do not explain, such as evictions still in transit. */
 function unexplainedBytes(basis: RoomBasis, counted: readonly PlannedReplica[]): number {
-  const beyond = new Map<NodeId | undefined, number>();
+  const excess = new Map<NodeId | undefined, number>();
   for (const { primary, usage, bytesHere } of counted) {
-    beyond.set(primary, (beyond.get(primary) ?? 0) + Math.max(0, bytesHere - usage.bytes));
+    excess.set(primary, (excess.get(primary) ?? 0) + Math.max(0, bytesHere - usage.bytes));
   }
   const uncounted = basis.bytesHere - sum(counted, ({ bytesHere }) => bytesHere);
   const ungranted = sum(basis.claimants, ({ node, held }) =>
-    Math.max(0, (beyond.get(node) ?? 0) - held),
+    Math.max(0, (excess.get(node) ?? 0) - held),
   );
   return Math.max(0, uncounted) + ungranted;
 }
@@ -252,7 +252,7 @@ function levelOf({ bytes, score, slots }: Donor): number {
 /** Incrementally assigns the bytes to evict to the primary with the most cold data per slot. */
 function assign(debt: number, before: readonly Donor[]): number[] {
   const donors = before.map((donor) => ({ ...donor }));
-  const piece = Math.ceil(debt / pieces);
+  const piece = Math.ceil(debt / increments);
   for (let left = debt; left > 0 && donors.length > 0; ) {
     const donor = donors.reduce((a, b) => (levelOf(b) > levelOf(a) ? b : a));
     const bytes = Math.min(piece, left, donor.bytes);

@@ -16,7 +16,7 @@ const othersFraction = 1 / 8;
 
 export type Amount = { readonly bytes: number; readonly items: number };
 
-export const nothing: Amount = { bytes: 0, items: 0 };
+export const zeroAmount: Amount = { bytes: 0, items: 0 };
 
 export const unlimited: Amount = {
   bytes: Number.POSITIVE_INFINITY,
@@ -56,16 +56,16 @@ export class Budget {
   /** An upper bound on the size of its members' items. */
   largestBound = 0;
   /** Excess caused by shards arriving or leaving; see {@link SharedBudgets.reassign}. */
-  overdraft = nothing;
+  overdraft = zeroAmount;
   /**
    * The same amount plus headroom for writes, which would otherwise evict while more shards are
    * arriving.
    */
-  #extra = nothing;
+  #extra = zeroAmount;
   /** The lowest limits of the namespace that the overdraft has been shrunk for. */
   #shrunkFor = unlimited;
   /** The space that a deferred write is waiting for. */
-  wanted = nothing;
+  wanted = zeroAmount;
   /** Bytes to free although the budget is not full, because the node has no memory left. */
   shortBy = 0;
   /** Whether the excess remains only because unevictable items had to be skipped. */
@@ -98,11 +98,11 @@ export class Budget {
   surplus(isLimited: boolean): Amount {
     const { held, bytesMax, shortBy } = this;
     // The waiting write may have become too large to ever fit.
-    if (this.wanted.bytes > bytesMax) this.wanted = nothing;
+    if (this.wanted.bytes > bytesMax) this.wanted = zeroAmount;
     const { wanted } = this;
     // A single item may exceed this node's share of the budget.
-    const itemsRetained = this.isShared && wanted === nothing ? 1 : 0;
-    if (held.items <= itemsRetained) return nothing;
+    const itemsRetained = this.isShared && wanted === zeroAmount ? 1 : 0;
+    if (held.items <= itemsRetained) return zeroAmount;
     return {
       bytes: Math.max(held.bytes + wanted.bytes - bytesMax, shortBy),
       items: isLimited ? held.items + wanted.items - this.itemsMax : 0,
@@ -111,7 +111,7 @@ export class Budget {
 
   /** Call this when no write is waiting for space, or nothing more can be evicted. */
   endWait(): void {
-    this.wanted = nothing;
+    this.wanted = zeroAmount;
     this.shortBy = 0;
   }
 
@@ -128,7 +128,7 @@ export class Budget {
 
   /** Scales the overdraft down with the namespace's limits. Idempotent: every shard calls it. */
   applyLimits(before: Amount, now: Amount): void {
-    if (this.overdraft === nothing) return;
+    if (this.overdraft === zeroAmount) return;
     const from = amountOf((measure) => Math.min(before[measure], this.#shrunkFor[measure]));
     const shrunk = (amount: Amount): Amount =>
       amountOf((measure) => {
@@ -152,8 +152,8 @@ export class Budget {
     // A namespace with the whole pool is limited only by the nodes' memory.
     if (this.weight === 100) return Number.POSITIVE_INFINITY;
     const normal = this.share.bytes + this.#extra.bytes;
-    const beside = Math.floor(normal * othersFraction);
-    const from = Math.max(normal - beside, largeItemBytes - 1);
+    const othersBytes = Math.floor(normal * othersFraction);
+    const from = Math.max(normal - othersBytes, largeItemBytes - 1);
     if (!this.isShared || Math.max(itemBytes, this.largestBound) <= from) return normal;
     let max = 0;
     this.largestBound = 0;
@@ -165,7 +165,7 @@ export class Budget {
       );
     }
     const largest = Math.max(itemBytes, this.largestBound);
-    return largest <= from ? normal : Math.max(normal, Math.min(max, largest + beside));
+    return largest <= from ? normal : Math.max(normal, Math.min(max, largest + othersBytes));
   }
 
   /** A node may keep one item, even if its share of `max_items` is less. */
@@ -247,16 +247,19 @@ export class SharedBudgets {
   reassign(change: () => void, spareOf: (namespace: NamespaceId) => Amount): boolean {
     const before = new Map<Budget, { readonly over: Amount; readonly overdraft: Amount }>();
     for (const budget of this.#budgets.values()) {
-      before.set(budget, { over: less(budget.held, budget.share), overdraft: budget.overdraft });
+      before.set(budget, {
+        over: subtract(budget.held, budget.share),
+        overdraft: budget.overdraft,
+      });
     }
     change();
     let isSet = false;
     for (const budget of this.#budgets.values()) {
-      const { over = nothing, overdraft = nothing } = before.get(budget) ?? {};
-      const overNow = less(budget.held, budget.share);
+      const { over = zeroAmount, overdraft = zeroAmount } = before.get(budget) ?? {};
+      const overNow = subtract(budget.held, budget.share);
       if (overNow.bytes === over.bytes && overNow.items === over.items) continue;
       // Any excess with another cause still counts as excess.
-      budget.overdraw(less(overNow, less(over, overdraft)), spareOf(budget.namespace));
+      budget.overdraw(subtract(overNow, subtract(over, overdraft)), spareOf(budget.namespace));
       this.overBudget.add(budget);
       isSet = true;
     }
@@ -266,8 +269,8 @@ export class SharedBudgets {
   /** Enforces the budgets again, since no more shards are expected. */
   endOverdrafts(): void {
     for (const budget of this.#budgets.values()) {
-      if (budget.overdraft === nothing) continue;
-      budget.overdraw(nothing, nothing);
+      if (budget.overdraft === zeroAmount) continue;
+      budget.overdraw(zeroAmount, zeroAmount);
       this.overBudget.add(budget);
     }
   }
@@ -302,7 +305,7 @@ function amountOf(of: (measure: keyof Amount) => number): Amount {
 }
 
 /** Subtracts, clamping at zero. */
-export function less(from: Amount, { bytes, items }: Amount): Amount {
+export function subtract(from: Amount, { bytes, items }: Amount): Amount {
   return { bytes: Math.max(0, from.bytes - bytes), items: Math.max(0, from.items - items) };
 }
 

@@ -20,7 +20,7 @@ const deadVisitMax = 256;
  * Unevictable items are moved aside as they are encountered. A selection stops after `usual` of
  * them if the budget is only slightly exceeded; later selections make up the difference.
  */
-const passes = { usual: 64, max: 1024 };
+const skipLimits = { usual: 64, max: 1024 };
 const slackFraction = 1 / 32;
 
 /** The maximum victims per selection that free nothing on the full node. */
@@ -64,7 +64,7 @@ export class Victims {
   #nonPrimary: Handle[] | undefined = undefined;
   /** Items skipped because they are out of scope. */
   #foreign: Handle[] | undefined = undefined;
-  #passes = 0;
+  #skipCount = 0;
   #excess = noShortfall;
   #excessFrom: number;
 
@@ -137,7 +137,7 @@ export class Victims {
     if (namespace.evicts) this.#mergePending(node, false);
     do this.#takeShared(node, now);
     while (namespace.evicts && !this.#isDone() && this.#mergePending(node, true));
-    node.bytesBeyond = lacksBytes ? Math.max(0, -this.#shortfall.bytes) : 0;
+    node.overshoot = lacksBytes ? Math.max(0, -this.#shortfall.bytes) : 0;
   }
 
   #takeOwn(now: ShardTime): void {
@@ -151,7 +151,7 @@ export class Victims {
       if (evicts || !state.isLive(namespace, item, now)) this.#take(writer, item);
       return !this.#isDone() && (evicts || ++visited < deadVisitMax);
     });
-    this.#skipVisited();
+    this.#setSkippedAside();
     if (this.#isDone() || !evicts || (order.shared === 0 && namespace.waiting === undefined))
       return;
     state.withdrawSome(namespace);
@@ -169,12 +169,12 @@ export class Victims {
       const suppliesVictims = holder?.namespace.order.suppliesVictims;
       if (holder === undefined || !suppliesVictims) {
         this.hasSkippedNonPrimary = true;
-        this.#nonPrimary = this.#pass(item, this.#nonPrimary);
+        this.#nonPrimary = this.#skip(item, this.#nonPrimary);
         return !this.areTruncated;
       }
       const { state, namespace } = holder;
       if (!this.#isWorthEvicting(holder)) {
-        this.#foreign = this.#pass(item, this.#foreign);
+        this.#foreign = this.#skip(item, this.#foreign);
         return !this.areTruncated;
       }
       const time = state === writer.state ? now : (0 as ShardTime);
@@ -183,7 +183,7 @@ export class Victims {
       if (isEvictable) this.#take(holder, item);
       return !this.#isDone() && (isEvictable || ++visited < deadVisitMax);
     });
-    this.#skipVisited();
+    this.#setSkippedAside();
   }
 
   #isInScope({ state }: Holder): boolean {
@@ -231,14 +231,14 @@ export class Victims {
       if (holder === undefined) continue;
       if (isLast ? !this.#isInScope(holder) : held.items === 0 || !this.#isWorthEvicting(holder))
         continue;
-      const { namespace: late } = holder;
-      const { owed } = late.order;
+      const { namespace: unmerged } = holder;
+      const { owed } = unmerged.order;
       if (isLast) Object.assign(owed, { bytes: need.bytes * each, items: need.items * each });
       else {
-        owed.bytes += ((need.bytes + node.bytesBeyond) * late.heldBytes()) / held.bytes;
-        owed.items += (need.items * late.heldItems()) / held.items;
+        owed.bytes += ((need.bytes + node.overshoot) * unmerged.heldBytes()) / held.bytes;
+        owed.items += (need.items * unmerged.heldItems()) / held.items;
       }
-      const max = this.#max * (isLast ? each : late.heldItems() / held.items);
+      const max = this.#max * (isLast ? each : unmerged.heldItems() / held.items);
       if (this.#mergeColdest(holder, owed, max)) hasMoved = true;
     }
     return hasMoved;
@@ -269,7 +269,7 @@ export class Victims {
       if (owed.items > 0) owed.items--;
       return coldest.push(item) < max && (owed.bytes > 0 || owed.items > 0);
     });
-    this.#skipVisited();
+    this.#setSkippedAside();
     order.mergeColdest(coldest);
     return coldest.length > 0;
   }
@@ -288,7 +288,7 @@ export class Victims {
     // ⚑ outdated-is-not-evicted
     const isOutdated = state.deferred?.has(items.computeHash(item)) === true;
     const mustStay = isDirty || isPersistent || isOutdated;
-    if (mustStay) this.#dirty = this.#pass(item, this.#dirty);
+    if (mustStay) this.#dirty = this.#skip(item, this.#dirty);
     return !mustStay;
   }
 
@@ -306,15 +306,15 @@ export class Victims {
     this.#evictions.push({ kind: "evict", namespace: namespace.id, key, shard: state.shard });
   }
 
-  #pass(item: Handle, passed: Handle[] = []): Handle[] {
-    passed.push(item);
-    const max = this.areNearlyEnough ? passes.usual : passes.max;
-    if (++this.#passes >= max) this.areTruncated = true;
-    return passed;
+  #skip(item: Handle, skipped: Handle[] = []): Handle[] {
+    skipped.push(item);
+    const max = this.areNearlyEnough ? skipLimits.usual : skipLimits.max;
+    if (++this.#skipCount >= max) this.areTruncated = true;
+    return skipped;
   }
 
   /** Prevents the next selection from revisiting the items that this one skipped. */
-  #skipVisited(): void {
+  #setSkippedAside(): void {
     const { memory } = this.#writer.state;
     for (const item of this.#nonPrimary?.reverse() ?? []) memory.orderOfItem(item)?.withdraw(item);
     for (const item of this.#dirty ?? []) memory.orderOfItem(item)?.spare(item);

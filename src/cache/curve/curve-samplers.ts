@@ -25,7 +25,7 @@ export class CurveSamplers implements CurveObserver {
     const { size } = this.#samplers;
     if (!this.#isStarted || size >= limits.curvesMax) return undefined;
     if (size >= limits.curvesMax / 2 && isNearlyEmpty(budget)) return undefined;
-    const keysWanted = keysOfEach(size + 1);
+    const keysWanted = keysPerSampler(size + 1);
     budget.sampler = new CurveSampler({ budget, settings, items: this.#items, keysWanted });
     this.#samplers.add(budget.sampler);
     for (const sampler of this.#samplers) sampler.keysWanted = keysWanted;
@@ -37,13 +37,13 @@ export class CurveSamplers implements CurveObserver {
     const isScarce = this.#samplers.size >= limits.curvesMax;
     for (const sampler of this.#samplers) {
       const { budget, settings } = sampler;
-      const isOver = budget.isUnused || settings.config.eviction === "none";
-      if (isOver || (isScarce && isNearlyEmpty(budget))) this.#detach(sampler);
+      const isObsolete = budget.isUnused || settings.config.eviction === "none";
+      if (isObsolete || (isScarce && isNearlyEmpty(budget))) this.#detach(sampler);
     }
     const undersampled = [...this.#samplers].filter(({ pace }) => pace.needsSamples).length;
     const work = (limits.curveWorkPerSecond * ms) / 1000 / Math.max(1, undersampled);
     for (const sampler of this.#samplers) {
-      sampler.keysWanted = keysOfEach(this.#samplers.size);
+      sampler.keysWanted = keysPerSampler(this.#samplers.size);
       sampler.pace.refill(ms, work);
       sampler.advance(ms);
     }
@@ -63,7 +63,7 @@ export class CurveSamplers implements CurveObserver {
   }
 }
 
-function keysOfEach(samplers: number): number {
+function keysPerSampler(samplers: number): number {
   return Math.min(miniatureKeysMax / 2, Math.floor(limits.curveKeysMax / samplers));
 }
 

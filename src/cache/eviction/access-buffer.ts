@@ -5,21 +5,21 @@
 import type { Handle, ItemAccess } from "./item-access.js";
 
 /** Accesses per batch. With more, the first items would drop out of the CPU cache. */
-export const usesMax = 64;
+export const accessesMax = 64;
 
 /** Scratch space for prefetching. */
-const neighbours = new Uint32Array(2 * usesMax);
+const neighbours = new Uint32Array(2 * accessesMax);
 
 /** A buffer of accessed items and their key hashes, in access order. */
 export class AccessBuffer {
-  readonly items = new Uint32Array(usesMax);
-  readonly hashes = new Uint32Array(usesMax);
+  readonly items = new Uint32Array(accessesMax);
+  readonly hashes = new Uint32Array(accessesMax);
   count = 0;
   /** The values read by {@link AccessBuffer.fetch}, stored so that the compiler keeps the reads. */
   fetched = 0;
 
   get isFull(): boolean {
-    return this.count === usesMax;
+    return this.count === accessesMax;
   }
 
   record(item: Handle, hash: number): void {

@@ -49,20 +49,20 @@ export class AdaptiveOrder implements PolicyOrder {
     // Before the first access, the shadow caches cannot determine their sample size.
     if (this.#isUsed) this.#addToTrials(item, frequency);
     this.#order.seed(item, frequency);
-    this.#added();
+    this.#afterInsert();
   }
 
   adopt(item: Handle, frequency: number): void {
     this.#recordRequest(item);
     this.#order.adopt(item, frequency);
-    this.#added();
+    this.#afterInsert();
     this.#trials.setItemCount(this.size);
   }
 
   hit(item: Handle): void {
     this.#recordRequest(item);
     this.#order.hit(item);
-    this.#choose();
+    this.#selectOrder();
   }
 
   hitAll(uses: AccessBuffer): void {
@@ -73,10 +73,10 @@ export class AdaptiveOrder implements PolicyOrder {
       return;
     }
     const { items, hashes, count } = uses;
-    this.#begin();
+    this.#markUsed();
     for (let i = 0; i < count; i++) this.#feedTrials(items[i]!, hashes[i]!);
     order.hitAll(uses);
-    this.#choose();
+    this.#selectOrder();
   }
 
   spare(item: Handle): void {
@@ -131,7 +131,7 @@ export class AdaptiveOrder implements PolicyOrder {
 
   /** Records a request for an item in the trials. */
   #recordRequest(item: Handle): void {
-    this.#begin();
+    this.#markUsed();
     this.#feedTrials(item, this.#items.keyHash(item));
   }
 
@@ -140,12 +140,12 @@ export class AdaptiveOrder implements PolicyOrder {
     this.#trials.requested(hash, this.#items.bytes(item), this.#capacity);
   }
 
-  #added(): void {
+  #afterInsert(): void {
     if (this.#order.bytes > this.#capacity) this.#capacity = this.#order.bytes;
-    this.#choose();
+    this.#selectOrder();
   }
 
-  #begin(): void {
+  #markUsed(): void {
     if (this.#isUsed) return;
     this.#isUsed = true;
     this.#addAllToTrials();
@@ -170,7 +170,7 @@ export class AdaptiveOrder implements PolicyOrder {
   }
 
   /** Switches to the most suitable kind of order and rule. */
-  #choose(): void {
+  #selectOrder(): void {
     const trials = this.#trials;
     const order = this.#order;
     const isVoted = order instanceof VotedOrder;

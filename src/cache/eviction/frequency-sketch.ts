@@ -3,7 +3,7 @@
 // Admission Policy" (2017). Hot path: bench:hit-ratio.
 
 import { mix32 } from "../../base/hash.js";
-import { usesMax } from "./access-buffer.js";
+import { accessesMax } from "./access-buffer.js";
 
 const countersPerWord = 8;
 /** The table grows by regions of this many words. They never move, so growing leaves no holes. */
@@ -27,7 +27,7 @@ const rows = 4;
 const stepSalt = 0x9e3779b9;
 
 /** Scratch space for the counter indexes of one or more keys. */
-const counterNumbers = new Uint32Array(rows * usesMax);
+const counterNumbers = new Uint32Array(rows * accessesMax);
 
 /** Counts up to 15 requests for each key. */
 export class FrequencySketch {
@@ -46,7 +46,7 @@ export class FrequencySketch {
   fetched = 0;
 
   constructor() {
-    this.#begin();
+    this.#updateGeometry();
   }
 
   get tableBytes(): number {
@@ -57,8 +57,8 @@ export class FrequencySketch {
   ensure(keys: number): void {
     if (keys <= this.#keys) return;
     this.#keys = keys;
-    const few = Math.max(keys, Math.min(keys * wordsPerKey, smallWords));
-    const powerOfTwo = 1 << (32 - Math.clz32(Math.ceil(few) - 1));
+    const minWords = Math.max(keys, Math.min(keys * wordsPerKey, smallWords));
+    const powerOfTwo = 1 << (32 - Math.clz32(Math.ceil(minWords) - 1));
     const wanted = keys > largeKeys ? keys * wordsPerLargeKey : powerOfTwo;
     if (this.#length >= wanted) return;
     while (this.#length < wanted) this.#enlarge();
@@ -73,17 +73,17 @@ export class FrequencySketch {
     this.#regions = [new Uint32Array(countersPerWord)];
     this.#requests = 0;
     this.#keys = 1;
-    this.#begin();
+    this.#updateGeometry();
     this.ensure(keys);
   }
 
   /** Counts a request. */
   add(hash: number): void {
     this.#find(hash, 0);
-    this.#raise(0);
+    this.#increment(0);
   }
 
-  /** Counts these requests, up to {@link usesMax}. Their counters are read at the same time. */
+  /** Counts these requests, up to {@link accessesMax}. Their counters are read at the same time. */
   addAll(hashes: Uint32Array, count: number): void {
     for (let i = 0; i < count; i++) this.#find(hashes[i]!, i * rows);
     let fetched = 0;
@@ -92,7 +92,7 @@ export class FrequencySketch {
       fetched ^= this.#regions[counter >>> 15]![(counter >>> 3) & (regionWords - 1)]!;
     }
     this.fetched = fetched;
-    for (let i = 0; i < count; i++) this.#raise(i * rows);
+    for (let i = 0; i < count; i++) this.#increment(i * rows);
   }
 
   /** Halves all counters gradually. */
@@ -133,7 +133,7 @@ export class FrequencySketch {
    * Increments a key's counters. A dense table increments only the lowest ones (conservative
    * update), since higher ones include other keys.
    */
-  #raise(first: number): void {
+  #increment(first: number): void {
     if (this.#halved < this.#length) this.#halve(wordsPerRequest);
     const min = this.#min(first);
     if (min === counterMax) return;
@@ -170,11 +170,11 @@ export class FrequencySketch {
       const until = 2 ** (31 - Math.clz32(regions.length));
       regions.push(regions[regions.length - until]!.slice());
     }
-    this.#begin();
+    this.#updateGeometry();
   }
 
   /** Adjusts to the current regions, with no halving in progress. */
-  #begin(): void {
+  #updateGeometry(): void {
     const { length } = this.#regions;
     this.#length = length === 1 ? this.#regions[0]!.length : length * regionWords;
     this.#halved = this.#length;

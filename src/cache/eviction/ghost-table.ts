@@ -141,7 +141,7 @@ export class GhostTable {
     for (let at = first; at < first + bucketSlots; at++) {
       const slot = this.#slots[at]!;
       if (!this.#isKey(slot, spread) || this.#streamOf(slot) !== stream) continue;
-      return this.#empty(at);
+      return this.#clearSlot(at);
     }
     return false;
   }
@@ -165,17 +165,17 @@ export class GhostTable {
     let age = -1;
     for (let at = first; at < first + bucketSlots; at++) {
       const slot = this.#slots[at]!;
-      const its = this.#isKey(slot, spread) ? Number.POSITIVE_INFINITY : this.#ageOf(slot);
-      if (its <= age) continue;
-      age = its;
+      const slotAge = this.#isKey(slot, spread) ? Number.POSITIVE_INFINITY : this.#ageOf(slot);
+      if (slotAge <= age) continue;
+      age = slotAge;
       best = at;
     }
-    this.#empty(best);
+    this.#clearSlot(best);
     return best;
   }
 
   /** Returns whether the slot's key was still in its list. */
-  #empty(at: number): boolean {
+  #clearSlot(at: number): boolean {
     const slot = this.#slots[at]!;
     const age = this.#ageOf(slot);
     this.#slots[at] = 0;

@@ -12,7 +12,7 @@ import { type Handle, type ItemAccess, none } from "./item-access.js";
 import type { Visit } from "./rule.js";
 
 /** The minimum number of evictions before an unchanged age counts as stuck, for small orders. */
-const leftMin = 64;
+const stuckEvictionsMin = 64;
 
 /** Evicts the least frequently used item, and among equals the least recently used one. */
 export class LfuOrder implements PolicyOrder {
@@ -30,7 +30,7 @@ export class LfuOrder implements PolicyOrder {
    */
   #age = 0;
   /** Evictions since the age last rose. */
-  #left = 0;
+  #evictionsAtAge = 0;
 
   /** @param ringSize a power of two, and the number of marks that it uses */
   constructor(items: ItemAccess, ringSize = 128) {
@@ -60,7 +60,7 @@ export class LfuOrder implements PolicyOrder {
    * other. From then on, they start above the age, so that it can rise.
    */
   adopt(item: Handle, frequency: number): void {
-    const isStuck = this.#left > Math.max(leftMin, this.#size);
+    const isStuck = this.#evictionsAtAge > Math.max(stuckEvictionsMin, this.#size);
     this.#add(item, Math.max(isStuck ? 2 : 1, frequency));
   }
 
@@ -83,7 +83,7 @@ export class LfuOrder implements PolicyOrder {
     while (this.#age !== last && this.#lists[this.#age] === undefined) {
       this.#age = (this.#age + 1) & this.#ringMask;
     }
-    this.#left = this.#age === before ? this.#left + 1 : 0;
+    this.#evictionsAtAge = this.#age === before ? this.#evictionsAtAge + 1 : 0;
   }
 
   moved(_from: Handle, to: Handle): void {

@@ -18,7 +18,7 @@ const sideBit = 0x80;
 const itemsPerBatch = 8;
 
 /** With at least this many items, accesses are applied to the order in batches. */
-const manyItems = 4096;
+const batchingItemsMin = 4096;
 
 /** The item accessor for one of the two orders. */
 class Side implements ItemAccess {
@@ -82,17 +82,17 @@ export class LiveOrder implements EvictionOrder {
   #accesses: AccessBuffer | undefined = undefined;
   #policy: EvictionPolicy;
   /** The target of the current change. Differs from `policy` if that has changed again. */
-  #reached: EvictionPolicy;
+  #targetPolicy: EvictionPolicy;
 
   constructor(items: ItemAccess, policy: EvictionPolicy) {
     this.#items = items;
     this.#side = new Side(items, 0);
     this.#policy = policy;
-    this.#reached = policy;
+    this.#targetPolicy = policy;
   }
 
   #order(): PolicyOrder {
-    this.#instance ??= createOrder(this.#reached, this.#side);
+    this.#instance ??= createOrder(this.#targetPolicy, this.#side);
     return this.#instance;
   }
 
@@ -111,9 +111,9 @@ export class LiveOrder implements EvictionOrder {
 
   /** Changes the policy. Items migrate during later operations and in `convert`. */
   switchTo(policy: EvictionPolicy): void {
-    this.#settle();
+    this.#flushAccesses();
     this.#policy = policy;
-    if (this.#old === undefined) this.#begin();
+    if (this.#old === undefined) this.#startMigration();
   }
 
   /**
@@ -131,7 +131,7 @@ export class LiveOrder implements EvictionOrder {
     }
     if (old.size > 0) return;
     this.#old = undefined;
-    this.#begin();
+    this.#startMigration();
   }
 
   /** Frees its tables if it has no items. They grow with the items, and never shrink otherwise. */
@@ -140,18 +140,18 @@ export class LiveOrder implements EvictionOrder {
   }
 
   insert(item: Handle): void {
-    this.#settle();
+    this.#flushAccesses();
     this.#order().insert(item);
     if (this.#old !== undefined) this.convert(itemsPerBatch);
   }
 
   seed(item: Handle, frequency: number): void {
-    this.#settle();
+    this.#flushAccesses();
     this.#order().seed(item, frequency);
   }
 
   adopt(item: Handle, frequency: number): void {
-    this.#settle();
+    this.#flushAccesses();
     this.#order().adopt(item, frequency);
   }
 
@@ -175,7 +175,7 @@ export class LiveOrder implements EvictionOrder {
   }
 
   remove(item: Handle, evicted: boolean): void {
-    this.#settle();
+    this.#flushAccesses();
     this.#orderOf(item).remove(item, evicted);
     if (this.#old !== undefined) this.convert(itemsPerBatch);
   }
@@ -190,14 +190,14 @@ export class LiveOrder implements EvictionOrder {
   }
 
   visit(visit: Visit): void {
-    this.#settle();
+    this.#flushAccesses();
     if (this.#old === undefined) this.#order().visit(visit);
     else this.#visitBoth(visit, !isVolatile(this.#policy));
   }
 
   /** Visits all items, including those that the policy never evicts. */
   visitAll(visit: Visit): void {
-    this.#settle();
+    this.#flushAccesses();
     this.#visitBoth(visit, true);
   }
 
@@ -214,12 +214,12 @@ export class LiveOrder implements EvictionOrder {
   }
 
   hottest(): Handle {
-    this.#settle();
+    this.#flushAccesses();
     return this.#order().hottest() || (this.#old?.hottest() ?? none);
   }
 
   visitHottest(visit: Visit): void {
-    this.#settle();
+    this.#flushAccesses();
     let isDone = false;
     const until: Visit = (item) => {
       isDone = !visit(item);
@@ -230,17 +230,17 @@ export class LiveOrder implements EvictionOrder {
   }
 
   mostUsed(): readonly number[] {
-    this.#settle();
+    this.#flushAccesses();
     return [...(this.#instance?.mostUsed() ?? []), ...(this.#old?.mostUsed() ?? [])];
   }
 
   frequency(item: Handle): number {
-    this.#settle();
+    this.#flushAccesses();
     return this.#orderOf(item).frequency(item);
   }
 
   checkInvariants(): void {
-    this.#settle();
+    this.#flushAccesses();
     this.#instance?.checkInvariants();
     this.#old?.checkInvariants();
     const sized = this.#old === undefined || this.#old.size > 0;
@@ -250,25 +250,25 @@ export class LiveOrder implements EvictionOrder {
   #use(item: Handle): void {
     if (this.#accesses === undefined) {
       this.#order().hit(item);
-      if (this.#order().size >= manyItems) this.#accesses = new AccessBuffer();
+      if (this.#order().size >= batchingItemsMin) this.#accesses = new AccessBuffer();
       return;
     }
     this.#accesses.record(item, this.#items.keyHash(item));
-    if (this.#accesses.isFull) this.#settle();
+    if (this.#accesses.isFull) this.#flushAccesses();
   }
 
   /** Applies the pending accesses to the order. */
-  #settle(): void {
-    const late = this.#accesses;
-    if (late === undefined || late.count === 0) return;
-    late.fetch(this.#items);
-    this.#order().hitAll(late);
-    late.count = 0;
+  #flushAccesses(): void {
+    const pending = this.#accesses;
+    if (pending === undefined || pending.count === 0) return;
+    pending.fetch(this.#items);
+    this.#order().hitAll(pending);
+    pending.count = 0;
   }
 
-  #begin(): void {
-    if (this.#policy === this.#reached) return;
-    this.#reached = this.#policy;
+  #startMigration(): void {
+    if (this.#policy === this.#targetPolicy) return;
+    this.#targetPolicy = this.#policy;
     if (this.size > 0) this.#old = this.#instance;
     this.#side = new Side(this.#items, this.#side.bit ^ sideBit);
     this.#instance = undefined;

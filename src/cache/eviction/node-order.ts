@@ -19,7 +19,7 @@ export class NodeOrder {
    * The last selection's overshoot, since items are evicted whole. Shards that join later are
    * charged for it too.
    */
-  bytesBeyond = 0;
+  overshoot = 0;
   #version = 0;
 
   constructor(items: ItemAccess) {

@@ -16,7 +16,7 @@ export class ReadSamples {
   /** One read in this many is sampled, on average. */
   #stride = 1;
   #skips = 0;
-  #chance = 0;
+  #randomState = 0;
 
   get isEmpty(): boolean {
     return this.#count === 0 && this.#large.size === 0;
@@ -63,7 +63,7 @@ export class ReadSamples {
   }
 
   #random(): number {
-    this.#chance = (Math.imul(this.#chance, 0x2c9277b5) + 0x2c564b05) | 0;
-    return (this.#chance >>> 8) / 2 ** 24;
+    this.#randomState = (Math.imul(this.#randomState, 0x2c9277b5) + 0x2c564b05) | 0;
+    return (this.#randomState >>> 8) / 2 ** 24;
   }
 }

@@ -101,8 +101,8 @@ export class RuleTrials {
   readonly #evicted = new Uint32Array(evictionsRetained);
 
   constructor() {
-    const departed = (hash: number) => {
-      if (this.evictions === 0) this.#begin();
+    const onEvicted = (hash: number) => {
+      if (this.evictions === 0) this.#onFirstEviction();
       this.#evicted[this.evictions++ % evictionsRetained] = hash;
     };
     this.#shadows = experts.map(({ needsGhosts, make }) => {
@@ -110,7 +110,7 @@ export class RuleTrials {
         new SegmentedOrder(keys, { ghosts: needsGhosts, sketch: false }, (own) =>
           make({ ...own, sketch: this.#sketch }),
         );
-      return new ShadowCache(order, departed);
+      return new ShadowCache(order, onEvicted);
     });
   }
 
@@ -224,7 +224,7 @@ export class RuleTrials {
   }
 
   /** Called when the cache first becomes full. */
-  #begin(): void {
+  #onFirstEviction(): void {
     const isRepeated = this.#repeated >= repeatedShare * this.#shadows[byFrequency]!.size;
     this.#favoured = isRepeated ? byFrequency : byRecency;
     this.#leader = this.#favoured;

@@ -53,8 +53,8 @@ export class S3FifoRule implements Rule {
     // Only keys evicted from the small queue become ghosts.
     ghosts.limit(0, (segments.size + 1) * ghostShare);
     ghosts.limit(1, 0);
-    const isKnown = ghosts.take(segments.items.keyHash(item), 0);
-    segments.place(item, isKnown ? main : young, 0);
+    const isGhost = ghosts.take(segments.items.keyHash(item), 0);
+    segments.place(item, isGhost ? main : young, 0);
   }
 
   seeds(frequency: number): SegmentName {
@@ -72,12 +72,12 @@ export class S3FifoRule implements Rule {
   visit(visit: Visit): void {
     const segments = this.#segments;
     const { items } = segments;
-    const passed: Handle[] = [];
+    const skipped: Handle[] = [];
     const small = this.#smallBytes();
     let smallBytes = segments.young.bytes;
     let fresh = segments.young.coldest;
     let old = segments.firstOld(retained);
-    let passes = 0;
+    let skips = 0;
     // Each victim raises the skip limit by one.
     let skipsLeft = skipsMax;
     while (fresh !== none || old !== none) {
@@ -93,9 +93,9 @@ export class S3FifoRule implements Rule {
         old = segments.nextOld(item, retained);
         stays = segments.uses(item) > 0;
       }
-      if (stays && passes < skipsLeft) {
-        passes++;
-        passed.push(item);
+      if (stays && skips < skipsLeft) {
+        skips++;
+        skipped.push(item);
       } else if (!visit(item)) {
         return;
       } else {
@@ -103,7 +103,7 @@ export class S3FifoRule implements Rule {
       }
     }
     for (let uses = 0; uses <= usesMax; uses++) {
-      for (const item of passed) if (segments.uses(item) === uses && !visit(item)) return;
+      for (const item of skipped) if (segments.uses(item) === uses && !visit(item)) return;
     }
   }
 

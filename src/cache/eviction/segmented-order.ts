@@ -145,7 +145,9 @@ export class SegmentedOrder implements PolicyOrder {
     const hottest = this.rule.hottest();
     if (hottest === none) return;
     const first = segments.list(segments.segmentOf(hottest));
-    const rest = [segments.kept, segments.main, segments.young].filter((list) => list !== first);
+    const rest = [segments.retained, segments.main, segments.young].filter(
+      (list) => list !== first,
+    );
     [first, ...rest].every((list) => list.visitHottest(visit));
   }
 

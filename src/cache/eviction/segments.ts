@@ -21,7 +21,7 @@ export class OrderSegments {
   readonly items: ItemAccess;
   young: HandleList;
   main: HandleList;
-  kept: HandleList;
+  retained: HandleList;
   /** The segment for each list number in a mark, and the number for each segment. */
   #segments: readonly SegmentName[] = [young, main, retained];
   #names: readonly SegmentName[] = [young, main, retained];
@@ -30,15 +30,15 @@ export class OrderSegments {
     this.items = items;
     this.young = new HandleList(items);
     this.main = new HandleList(items);
-    this.kept = new HandleList(items);
+    this.retained = new HandleList(items);
   }
 
   get size(): number {
-    return this.young.size + this.main.size + this.kept.size;
+    return this.young.size + this.main.size + this.retained.size;
   }
 
   get bytes(): number {
-    return this.young.bytes + this.main.bytes + this.kept.bytes;
+    return this.young.bytes + this.main.bytes + this.retained.bytes;
   }
 
   segmentOf(item: Handle): SegmentName {
@@ -53,7 +53,11 @@ export class OrderSegments {
     this.#segments = [0, 1, 2].map(
       (name) => this.#names.indexOf(name as SegmentName) as SegmentName,
     );
-    [this.young, this.main, this.kept] = [this.list(first), this.list(second), this.list(third)];
+    [this.young, this.main, this.retained] = [
+      this.list(first),
+      this.list(second),
+      this.list(third),
+    ];
   }
 
   /** Requests of an item since it was placed, 0 to {@link usesMax}. */
@@ -67,7 +71,7 @@ export class OrderSegments {
   }
 
   list(segment: SegmentName): HandleList {
-    return segment === young ? this.young : segment === main ? this.main : this.kept;
+    return segment === young ? this.young : segment === main ? this.main : this.retained;
   }
 
   /** Adds an item at the hot end of a list. */
@@ -105,7 +109,7 @@ export class OrderSegments {
 
   /** The first item outside `young`, starting with this list. */
   firstOld(first: typeof main | typeof retained): Handle {
-    const { main: one, kept: other } = this;
+    const { main: one, retained: other } = this;
     if (first === main) return one.coldest === none ? other.coldest : one.coldest;
     return other.coldest === none ? one.coldest : other.coldest;
   }
@@ -114,7 +118,7 @@ export class OrderSegments {
   nextOld(item: Handle, first: typeof main | typeof retained): Handle {
     const next = this.items.hotter(item);
     if (next !== none || this.segmentOf(item) !== first) return next;
-    return first === main ? this.kept.coldest : this.main.coldest;
+    return first === main ? this.retained.coldest : this.main.coldest;
   }
 
   /** @throws {AssertionError} when links, counts or marks are wrong */

@@ -64,7 +64,7 @@ export class ShadowCache<Order extends EvictionOrder = SegmentedOrder> implement
       this.order.hit(entry);
       return true;
     }
-    this.#makeRoom(capacity - bytes, Math.min(keysMax, this.#keysMax));
+    this.#evictTo(capacity - bytes, Math.min(keysMax, this.#keysMax));
     this.order.insert(this.#add(hash, bytes));
     return false;
   }
@@ -91,11 +91,11 @@ export class ShadowCache<Order extends EvictionOrder = SegmentedOrder> implement
     if (entry !== none) this.#drop(entry, false);
   }
 
-  /** Removes all keys for which `stays` is false. */
-  retain(stays: (hash: number) => boolean): void {
+  /** Removes all keys for which `predicate` is false. */
+  retain(predicate: (hash: number) => boolean): void {
     for (let item = 1; item < this.#fresh; item++) {
       const hash = this.#hashes[item]!;
-      if (this.find(hash) === item && !stays(hash)) this.#drop(item, false);
+      if (this.find(hash) === item && !predicate(hash)) this.#drop(item, false);
     }
   }
 
@@ -135,7 +135,7 @@ export class ShadowCache<Order extends EvictionOrder = SegmentedOrder> implement
     this.order.checkInvariants();
   }
 
-  #makeRoom(max: number, keysMax: number): void {
+  #evictTo(max: number, keysMax: number): void {
     while (this.order.size > 0 && (this.#bytes > max || this.order.size >= keysMax)) {
       let victim = none;
       this.order.visit((item) => {
@@ -186,16 +186,16 @@ export class ShadowCache<Order extends EvictionOrder = SegmentedOrder> implement
 
   #grow(): void {
     const entries = this.#colder.length * 2;
-    const wider = <T extends Uint8Array | Uint16Array | Uint32Array>(into: T, old: T): T => {
+    const copyInto = <T extends Uint8Array | Uint16Array | Uint32Array>(into: T, old: T): T => {
       into.set(old);
       return into;
     };
-    this.#colder = wider(new Uint16Array(entries), this.#colder);
-    this.#hotter = wider(new Uint16Array(entries), this.#hotter);
+    this.#colder = copyInto(new Uint16Array(entries), this.#colder);
+    this.#hotter = copyInto(new Uint16Array(entries), this.#hotter);
     this.#chain = new Uint16Array(entries);
-    this.#marks = wider(new Uint8Array(entries), this.#marks);
-    this.#hashes = wider(new Uint32Array(entries), this.#hashes);
-    this.#sizes = wider(new Uint32Array(entries), this.#sizes);
+    this.#marks = copyInto(new Uint8Array(entries), this.#marks);
+    this.#hashes = copyInto(new Uint32Array(entries), this.#hashes);
+    this.#sizes = copyInto(new Uint32Array(entries), this.#sizes);
     this.#index = new Uint16Array(entries);
     // No entry is free here, so each belongs to a chain.
     for (let item = 1; item < this.#fresh; item++) {

@@ -76,21 +76,21 @@ export class ShardOrder {
   attach(node: NodeOrder, owner: number): void {
     this.#node = node;
     this.#owner = owner;
-    this.#follow();
+    this.#syncPolicy();
   }
 
   /** A change of policy keeps the items and their order. */
   configure(version: number, policy: EvictionPolicy): void {
     this.#version = version;
     this.#policy = policy;
-    this.#follow();
+    this.#syncPolicy();
   }
 
   setRole(shares: boolean, suppliesVictims: boolean): void {
     if (shares !== this.#shares) this.#choosesVictims = false;
     this.#shares = shares && !this.#isRetired;
     this.#isEvictableByOthers = suppliesVictims && !this.#isRetired;
-    this.#follow();
+    this.#syncPolicy();
   }
 
   retire(): void {
@@ -191,7 +191,7 @@ export class ShardOrder {
   visitOwn(visit: Visit): void {
     if (!this.#choosesVictims && !this.#shares) {
       this.#choosesVictims = true;
-      this.#follow();
+      this.#syncPolicy();
     }
     this.#own.visit(visit);
   }
@@ -248,9 +248,9 @@ export class ShardOrder {
     assert(this.size === items.length, "the policy counts its items");
     const shared = items.filter((item) => this.#items.isShared(item));
     assert(shared.length === this.shared, "an item knows which order it is in");
-    const isLate = this.#isEvictableByOthers && this.#own.size > 0;
+    const hasUnmerged = this.#isEvictableByOthers && this.#own.size > 0;
     assert(
-      !isLate || this.node.unmergedOwners.has(this.#owner),
+      !hasUnmerged || this.node.unmergedOwners.has(this.#owner),
       "the node's order knows who has more items",
     );
     // Otherwise checking every shard would take quadratic time.
@@ -267,7 +267,7 @@ export class ShardOrder {
     return this.#policy === "adaptive" && !this.#choosesVictims ? "tinylfu" : this.#policy;
   }
 
-  #follow(): void {
+  #syncPolicy(): void {
     if (this.#isRetired) return;
     this.#own.switchTo(this.#ownPolicy());
     if (this.#shares || this.#isEvictableByOthers)
@@ -301,8 +301,8 @@ export class ShardOrder {
   /**
    * Restricts a visit of the node's order to this shard's items, skipping at most this many others.
    */
-  #filtered(visit: Visit, passes: number): Visit {
-    let left = passes;
+  #filtered(visit: Visit, skipsMax: number): Visit {
+    let left = skipsMax;
     return (item) => (this.#items.owner(item) === this.#owner ? visit(item) : --left > 0);
   }
 }

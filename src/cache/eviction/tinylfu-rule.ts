@@ -22,7 +22,7 @@ export const probationShare = 0.2 * (1 - windowShare);
  * share its counters, and this item would block the cache forever.
  */
 const randomAdmitMin = 6;
-const chance = 127;
+const randomAdmitMask = 127;
 
 /** The window's share of the cache, which may adapt to the requests. */
 export interface WindowShare {
@@ -71,7 +71,7 @@ export class TinyLfuRule implements Rule {
     const segments = this.#segments;
     // Age the counts, or no new item could match the old items' frequencies while in the window.
     this.#sketch.age();
-    if (!(from instanceof TinyLfuRule) && segments.main.bytes > segments.kept.bytes)
+    if (!(from instanceof TinyLfuRule) && segments.main.bytes > segments.retained.bytes)
       segments.rename(young, retained, main);
   }
 
@@ -106,7 +106,7 @@ export class TinyLfuRule implements Rule {
   visit(visit: Visit): void {
     const segments = this.#segments;
     const { items } = segments;
-    const passed: Handle[] = [];
+    const admitted: Handle[] = [];
     const window = this.#windowBytes();
     let windowBytes = segments.young.bytes;
     let fresh = segments.young.coldest;
@@ -117,7 +117,7 @@ export class TinyLfuRule implements Rule {
         item = old;
       } else if (old !== none && this.#beats(fresh, old)) {
         windowBytes -= items.bytes(fresh);
-        passed.push(fresh);
+        admitted.push(fresh);
         fresh = items.hotter(fresh);
         item = old;
       }
@@ -129,7 +129,7 @@ export class TinyLfuRule implements Rule {
       }
       if (!visit(item)) return;
     }
-    for (const item of passed) if (!visit(item)) return;
+    for (const item of admitted) if (!visit(item)) return;
   }
 
   hottest(): Handle {
@@ -178,8 +178,8 @@ export class TinyLfuRule implements Rule {
   #demote(): void {
     const segments = this.#segments;
     const max = (1 - probationShare - this.#window.share) * segments.bytes;
-    for (let moves = 0; moves < movesPerCall && segments.kept.bytes > max; moves++) {
-      segments.move(segments.kept.coldest, main, 0);
+    for (let moves = 0; moves < movesPerCall && segments.retained.bytes > max; moves++) {
+      segments.move(segments.retained.coldest, main, 0);
     }
   }
 
@@ -190,8 +190,8 @@ export class TinyLfuRule implements Rule {
   #beats(fresh: Handle, old: Handle): boolean {
     const { items } = this.#segments;
     const hash = items.keyHash(fresh);
-    const often = this.#sketch.estimate(hash);
-    if (often >= this.#sketch.estimate(items.keyHash(old)) + this.#lead) return true;
-    return often >= randomAdmitMin && (mix32(hash ^ this.#evictions) & chance) === 0;
+    const frequency = this.#sketch.estimate(hash);
+    if (frequency >= this.#sketch.estimate(items.keyHash(old)) + this.#lead) return true;
+    return frequency >= randomAdmitMin && (mix32(hash ^ this.#evictions) & randomAdmitMask) === 0;
   }
 }

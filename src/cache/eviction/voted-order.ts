@@ -56,19 +56,19 @@ export class VotedOrder implements EvictionOrder {
   }
 
   seed(item: Handle, frequency: number): void {
-    this.#listOf(this.#added(item, frequency)).addColdest(item);
+    this.#listOf(this.#register(item, frequency)).addColdest(item);
   }
 
   adopt(item: Handle, frequency: number): void {
-    this.#listOf(this.#added(item, frequency)).addHottest(item);
-    this.#follow();
+    this.#listOf(this.#register(item, frequency)).addHottest(item);
+    this.#syncEvictions();
   }
 
   hit(item: Handle): void {
     const mark = this.#items.mark(item);
     if (mark < usesMax * usesUnit) this.#items.setMark(item, mark + usesUnit);
-    this.#sort(item);
-    this.#follow();
+    this.#reclassify(item);
+    this.#syncEvictions();
   }
 
   remove(item: Handle): void {
@@ -94,7 +94,7 @@ export class VotedOrder implements EvictionOrder {
   recount(): void {
     const items: Handle[] = [];
     this.visitHottest((item) => items.push(item) > 0);
-    for (const item of items.reverse()) this.#sort(item);
+    for (const item of items.reverse()) this.#reclassify(item);
     this.#evictionsSeen = this.#trials.evictions;
   }
 
@@ -154,7 +154,7 @@ export class VotedOrder implements EvictionOrder {
   }
 
   /** Counts a new item, and marks it for the list of its voters. */
-  #added(item: Handle, frequency: number): Handle {
+  #register(item: Handle, frequency: number): Handle {
     const hash = this.#items.keyHash(item);
     const uses = Math.min(usesMax, frequency);
     this.#items.setMark(item, this.#trials.votersFor(hash) + uses * usesUnit);
@@ -165,7 +165,7 @@ export class VotedOrder implements EvictionOrder {
   }
 
   /** Moves an item to the hot end of the list for its current voters. */
-  #sort(item: Handle): void {
+  #reclassify(item: Handle): void {
     const items = this.#items;
     this.#listOf(item).remove(item);
     const voters = this.#trials.votersFor(items.keyHash(item));
@@ -174,7 +174,7 @@ export class VotedOrder implements EvictionOrder {
   }
 
   /** Processes the keys that have left any shadow cache since the last call. */
-  #follow(): void {
+  #syncEvictions(): void {
     const trials = this.#trials;
     if (trials.evictions - this.#evictionsSeen > evictionsRetained) {
       this.recount();
@@ -184,7 +184,7 @@ export class VotedOrder implements EvictionOrder {
       const hash = trials.evictedAt(this.#evictionsSeen);
       const item = this.#byHash.get(hash);
       if (item === undefined) continue;
-      if (this.#votersOf(item) !== trials.votersFor(hash)) this.#sort(item);
+      if (this.#votersOf(item) !== trials.votersFor(hash)) this.#reclassify(item);
     }
   }
 
@@ -194,11 +194,11 @@ export class VotedOrder implements EvictionOrder {
    */
   #nextOfHeaviest(): Handle {
     let next = none;
-    let passes = 0;
+    let skips = 0;
     this.#trials.visitHeaviest((hash) => {
       const item = this.#byHash.get(hash);
       if (item !== undefined && this.#trials.includesHeaviest(this.#votersOf(item))) next = item;
-      return next === none && ++passes < skipsMax;
+      return next === none && ++skips < skipsMax;
     });
     return next;
   }

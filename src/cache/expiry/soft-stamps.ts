@@ -82,7 +82,7 @@ export class SoftStamps implements SoftMarks {
     this.loadedDistrusted = { sequence, time, graceMs: outageGraceMs };
   }
 
-  noteGap(mark: SoftMark): void {
+  recordGap(mark: SoftMark): void {
     this.newest = mark.sequence;
     this.gap = mark;
   }

@@ -23,9 +23,9 @@ export function staleness(
   const softened = namespace.softenedBy(item);
   if (softened !== undefined) {
     const graceMs = Math.max(items.optionalFields(item).graceMs, softened.graceMs ?? 0);
-    const isOver = softened.time + graceMs <= now;
+    const isPastGrace = softened.time + graceMs <= now;
     // A negative entry is never served stale, since the origin may now have the value.
-    if (isOver || items.expiresAt(item) === neverFresh) return "miss";
+    if (isPastGrace || items.expiresAt(item) === neverFresh) return "miss";
   }
   // Without a grace period, an item misses on expiry, even before a TIME record.
   if (items.endsAt(item) <= now && items.expiresAt(item) !== 0) return "miss";

@@ -68,13 +68,13 @@ export class InvalidationStamps implements NamespaceStamps {
     this.all = sequence;
     this.expiring = alive;
     this.beforeGaps = alive;
-    this.#invalidates(sequence);
+    this.#advanceNewest(sequence);
   }
 
   applyGap(sequence: Sequence, isVolatile: boolean): void {
     if (isVolatile) {
       this.expiring = sequence;
-      this.#invalidates(sequence);
+      this.#advanceNewest(sequence);
       return;
     }
     const { lastFlush } = this;
@@ -95,7 +95,7 @@ export class InvalidationStamps implements NamespaceStamps {
 
   invalidateTag(tag: string, sequence: Sequence, now: ShardTime): void {
     this.#tags.invalidate(this.#owner, tag, sequence, now);
-    this.#invalidates(sequence);
+    this.#advanceNewest(sequence);
   }
 
   /** Discards a tag, and treats every tagged item that it may have invalidated as dead. */
@@ -104,11 +104,11 @@ export class InvalidationStamps implements NamespaceStamps {
     if (floor <= this.floor) return;
     this.floor = floor;
     this.floorRaisedAt = sequence;
-    this.#invalidates(sequence);
+    this.#advanceNewest(sequence);
   }
 
   /** Records that a tag invalidation was discarded after all its items were freed. */
-  recordForgotten(stamp: Sequence): void {
+  recordDiscarded(stamp: Sequence): void {
     if (stamp > this.forgotten) this.forgotten = stamp;
   }
 
@@ -121,7 +121,7 @@ export class InvalidationStamps implements NamespaceStamps {
     this.floor = from.floor;
     this.floorRaisedAt = from.floorRaisedAt;
     this.forgotten = from.forgotten;
-    this.#invalidates(from.newest);
+    this.#advanceNewest(from.newest);
   }
 
   /**
@@ -146,7 +146,7 @@ export class InvalidationStamps implements NamespaceStamps {
     return items.survived(item) >= this.#survivor ? alive : this.#invalidatedByTag(items, item);
   }
 
-  #invalidates(sequence: Sequence): void {
+  #advanceNewest(sequence: Sequence): void {
     this.newest = sequence;
     if (sequence > this.#survivor) this.#survivor = sequence;
   }
@@ -176,17 +176,17 @@ export class InvalidationStamps implements NamespaceStamps {
    * The last record that makes a value with these tags outdated, if its load began at `stamp`; 0
    * when it may be stored.
    */
-  tooLateFor(stamp: number, tags: readonly string[]): Sequence {
-    let late = 0;
-    if (stamp < this.allLoads) late = this.allLoads;
-    if (tags.length > 0 && stamp < this.floor) late = Math.max(late, this.floorRaisedAt);
+  staleBy(stamp: number, tags: readonly string[]): Sequence {
+    let latest = 0;
+    if (stamp < this.allLoads) latest = this.allLoads;
+    if (tags.length > 0 && stamp < this.floor) latest = Math.max(latest, this.floorRaisedAt);
     // ⚑ late-for-forgotten-tags
-    if (tags.length > 0 && stamp < this.forgotten) late = Math.max(late, this.forgotten);
+    if (tags.length > 0 && stamp < this.forgotten) latest = Math.max(latest, this.forgotten);
     for (const tag of tags) {
       const invalidated = this.#tags.of(this.#owner, tag);
-      if (stamp < invalidated) late = Math.max(late, invalidated);
+      if (stamp < invalidated) latest = Math.max(latest, invalidated);
     }
-    return late as Sequence;
+    return latest as Sequence;
   }
 }
 

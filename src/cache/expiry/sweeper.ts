@@ -122,7 +122,7 @@ export class Sweeper {
     let freed = 0;
     let scanned = 0;
     while (scanned < max) {
-      const from = this.#begin();
+      const from = this.#beginPass();
       if (from === undefined) break;
       const large = this.#large?.next().value;
       if (large === undefined) {
@@ -145,7 +145,7 @@ export class Sweeper {
         this.#state.take(item, false);
         freed++;
       }
-      if (this.#cursor === walkEnd) this.#end();
+      if (this.#cursor === walkEnd) this.#endPass();
     }
     range.length = 0;
     return freed;
@@ -154,7 +154,7 @@ export class Sweeper {
   /**
    * The cursor where the pass continues or starts; undefined when no invalidation is acknowledged.
    */
-  #begin(): number | undefined {
+  #beginPass(): number | undefined {
     if (this.#cursor !== undefined) return this.#cursor;
     const [first] = this.#invalidations;
     if (first === undefined || first > this.#acked) return undefined;
@@ -179,15 +179,15 @@ export class Sweeper {
     }
   }
 
-  #end(): void {
+  #endPass(): void {
     this.#state.sweptTo =
       this.#invalidations.length > 0 ? this.#ackedAtBegin : Number.POSITIVE_INFINITY;
     this.#cursor = undefined;
     this.#clearedTo = this.#ackedAtBegin;
-    for (const namespace of [...this.#state.namespaces.values()]) this.#forgetWhenEmpty(namespace);
+    for (const namespace of [...this.#state.namespaces.values()]) this.#removeIfEmpty(namespace);
   }
 
-  #forgetWhenEmpty(namespace: Namespace): void {
+  #removeIfEmpty(namespace: Namespace): void {
     if (namespace.droppedAt === 0 || namespace.items > 0) return;
     this.#state.forget(namespace);
   }

@@ -62,19 +62,19 @@ export class IndexSegments {
     const size = ++table.sizes[table.row(segment)]!;
     const slots = table.slots(segment);
     let item = added;
-    let word = (tag << 16) | this.#file(segment, expiresAt);
+    let word = (tag << 16) | this.#encodeExpiry(segment, expiresAt);
     let slot = table.home(segment, tag);
     let region = table.regionOf(segment, slot);
     let at = table.wordOf(segment, slot);
     let placed = false;
     while (region[at + 1] !== none) {
-      const there = region[at]!;
+      const occupant = region[at]!;
       // From the insertion point on, each item shifts by one slot.
-      if (placed || there >>> 16 > tag) {
+      if (placed || occupant >>> 16 > tag) {
         const pushed = region[at + 1]!;
         region[at] = word;
         region[at + 1] = item;
-        word = there;
+        word = occupant;
         item = pushed;
         placed = true;
       }
@@ -99,9 +99,9 @@ export class IndexSegments {
     // Shift displaced items back towards their home slots.
     for (;;) {
       slot++;
-      const isNear = (slot & lastInPage) !== 0;
-      const nextRegion = isNear ? region : table.regionOf(segment, slot);
-      const next = isNear ? at + 2 : table.wordOf(segment, slot);
+      const isSamePage = (slot & lastInPage) !== 0;
+      const nextRegion = isSamePage ? region : table.regionOf(segment, slot);
+      const next = isSamePage ? at + 2 : table.wordOf(segment, slot);
       const word = nextRegion[next]!;
       if (nextRegion[next + 1] === none || table.home(segment, word >>> 16) === slot) break;
       region[at] = word;
@@ -125,7 +125,7 @@ export class IndexSegments {
 
   expiresAt(segment: number, tag: number, item: Handle, expiresAt: number): void {
     const slot = this.#slotOf(segment, tag, item);
-    const word = (tag << 16) | this.#file(segment, expiresAt);
+    const word = (tag << 16) | this.#encodeExpiry(segment, expiresAt);
     this.table.regionOf(segment, slot)[this.table.wordOf(segment, slot)] = word;
   }
 
@@ -229,9 +229,9 @@ export class IndexSegments {
           if (out.length >= max) return (word >>> 16) + 1 > columnMax ? -1 : (word >>> 16) + 1;
         } else {
           // The stored expiry was too early, or its time unit has not ended yet.
-          const filed = dueUnit(expiresAt);
-          region[at] = (word & ~columnMax) | columnOf(filed, base);
-          due = Math.min(due, filed, base + columnMax);
+          const storedUnit = dueUnit(expiresAt);
+          region[at] = (word & ~columnMax) | columnOf(storedUnit, base);
+          due = Math.min(due, storedUnit, base + columnMax);
         }
       }
       slot = (slot | lastInPage) + 1;
@@ -271,9 +271,9 @@ export class IndexSegments {
       const expiresAt = this.#items.endsAt(item);
       assert((column === 0) === (expiresAt === 0), "what expires is filed");
       if (column === 0) continue;
-      const filed = table.bases[row]! + column;
-      assert(column === 1 || filed <= dueUnit(expiresAt), "nothing is filed late");
-      const due = Math.min(dueUnit(expiresAt), filed);
+      const storedUnit = table.bases[row]! + column;
+      assert(column === 1 || storedUnit <= dueUnit(expiresAt), "nothing is filed late");
+      const due = Math.min(dueUnit(expiresAt), storedUnit);
       assert(table.dues[row]! <= due, "a segment knows when something may be due");
     }
     assert(gap === slots - 1, "the last slot is empty");
@@ -302,7 +302,7 @@ export class IndexSegments {
     this.table.fill(segment, pages, 0, size);
   }
 
-  #file(segment: number, expiresAt: number): number {
+  #encodeExpiry(segment: number, expiresAt: number): number {
     if (expiresAt === 0) return 0;
     const { bases, dues } = this.table;
     const row = this.table.row(segment);

@@ -5,7 +5,7 @@ import type { Epoch } from "../../model/ids.js";
 
 /** The placeholder code for an epoch when all real codes are in use. */
 export const uncoded = 63;
-const guessesMax = 64;
+const cacheSlots = 64;
 
 /** A reference-counted table of the epochs in use, indexed by code. */
 export class EpochCodes {
@@ -13,7 +13,7 @@ export class EpochCodes {
   /** The number of items with each code. */
   readonly #items = new Uint32Array(uncoded + 1);
   /** Caches each epoch's code by its low bits, since writes alternate between shards. */
-  readonly #guesses = new Uint8Array(guessesMax);
+  readonly #codeCache = new Uint8Array(cacheSlots);
 
   epochOf(code: number): Epoch {
     return this.#epochs[code]! as Epoch;
@@ -21,8 +21,8 @@ export class EpochCodes {
 
   /** The code of an epoch, or {@link uncoded}. It stays valid as long as an item has it. */
   codeOf(epoch: number): number {
-    const guess = this.#guesses[epoch & (guessesMax - 1)]!;
-    return this.#epochs[guess] === epoch ? guess : this.#seek(epoch);
+    const cached = this.#codeCache[epoch & (cacheSlots - 1)]!;
+    return this.#epochs[cached] === epoch ? cached : this.#seek(epoch);
   }
 
   #seek(epoch: number): number {
@@ -32,7 +32,7 @@ export class EpochCodes {
       if (code < 0 || code === uncoded) return uncoded;
       this.#epochs[code] = epoch;
     }
-    this.#guesses[epoch & (guessesMax - 1)] = code;
+    this.#codeCache[epoch & (cacheSlots - 1)] = code;
     return code;
   }
 

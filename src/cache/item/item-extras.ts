@@ -29,9 +29,9 @@ export type Extras = {
   readonly optionalFields: OptionalFields;
 };
 
-const half = 0x1_0000_0000;
+const two32 = 0x1_0000_0000;
 /** Stamp distances of this value or more do not fit in the header. */
-export const backMax = 2 ** 5 - 1;
+export const deltaMax = 2 ** 5 - 1;
 
 const tagsOffset = 4;
 const survivedOffset = 5;
@@ -62,12 +62,12 @@ export function encodeExtras(
   const back = version - item.stamp;
   const { tags, pages } = item;
   const rare = hasOptionalFields(item);
-  if (!rare && tags.length === 0 && back < backMax && hasEpoch) return noBytes;
+  if (!rare && tags.length === 0 && back < deltaMax && hasEpoch) return noBytes;
   const writer = new Writer();
   const footprint = footprintOf({ key, value: item.value.length, tags, rare, pages });
   writer.u32(footprint).u8(tags.length);
   if (tags.length > 0) writer.f64(0);
-  writer.varint(Math.floor(version / half)).varint(back);
+  writer.varint(Math.floor(version / two32)).varint(back);
   for (const tag of tags) writer.string(tag);
   optionalFields.write(writer, item);
   return writer.finishPooled();
@@ -88,7 +88,7 @@ export function decodeExtras(bytes: Uint8Array, at: number): Extras {
 }
 
 /** {@link Extras.back} alone, which every read of a modified item needs. */
-export function backIn(bytes: Uint8Array, at: number): number {
+export function stampDeltaIn(bytes: Uint8Array, at: number): number {
   const reader = new Reader(
     bytes,
     at + (tagCountIn(bytes, at) > 0 ? taggedHeadBytes : survivedOffset),

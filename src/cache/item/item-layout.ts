@@ -26,11 +26,11 @@ import type { SharedItems } from "../eviction/shard-order.js";
 import { plainFootprint } from "../footprint.js";
 import type { Arena } from "../memory/arena.js";
 import { EpochCodes, uncoded } from "./epoch-codes.js";
+import { ItemAllocator } from "./item-allocator.js";
 import {
-  backIn,
-  backMax,
   chargeIn,
   decodeExtras,
+  deltaMax,
   type Extras,
   encodeExtras,
   firstTagIn,
@@ -39,6 +39,7 @@ import {
   type OptionalFields,
   type StoredFields,
   setSurvived,
+  stampDeltaIn,
   survivedIn,
   tagCountIn,
 } from "./item-extras.js";
@@ -52,14 +53,13 @@ import {
   shortValueMax,
   valueLengthIn,
 } from "./item-head.js";
-import { ItemRoom } from "./item-room.js";
 import { LargeItems } from "./large-items.js";
 import { headerBytes, Pieces } from "./pieces.js";
 
 /** A handle consists of a region and an offset in units of 8 bytes; see {@link Arena}. */
 const regionShift = 22;
 const slotMask = 2 ** regionShift - 1;
-const half = 0x1_0000_0000;
+const two32 = 0x1_0000_0000;
 
 // Word 4.
 const ownerShift = 14;
@@ -73,7 +73,7 @@ export const ownersMax = 2 ** (32 - ownerShift) - 1;
 const valueShift = 23;
 const epochShift = 17;
 const epochMask = 2 ** 6 - 1;
-const backShift = 12;
+const deltaShift = 12;
 const sharedBit = 1 << 11;
 const readBit = 1 << 10;
 const markShift = 2;
@@ -94,7 +94,7 @@ export class ItemLayout implements SharedItems {
   readonly #words: readonly Uint32Array[];
   readonly #bytes: readonly Uint8Array[];
   readonly #views: readonly DataView[];
-  readonly room: ItemRoom;
+  readonly room: ItemAllocator;
   readonly #epochs = new EpochCodes();
   readonly #pieces: Pieces;
   readonly #large: LargeItems;
@@ -115,7 +115,7 @@ export class ItemLayout implements SharedItems {
     this.#views = arena.views;
     this.#pieces = new Pieces(arena);
     this.#large = new LargeItems(this.#pieces);
-    this.room = new ItemRoom(arena, this.#pieces);
+    this.room = new ItemAllocator(arena, this.#pieces);
   }
 
   /** Sets the hash seed for an owner's keys. */
@@ -300,7 +300,7 @@ export class ItemLayout implements SharedItems {
     if (((words[at + 4]! >>> keyShift) & keyMask) === 0 || (word & extrasBit) !== 0) return false;
     if (word >>> valueShift !== plain.valueEnd - plain.valueAt) return false;
     const { sequence } = plain;
-    return sequence - plain.stamp < backMax && this.#codeOf(sequence) !== uncoded;
+    return sequence - plain.stamp < deltaMax && this.#codeOf(sequence) !== uncoded;
   }
 
   /** Like {@link overwrite}, for a record that satisfies {@link isSameSize}. */
@@ -327,7 +327,7 @@ export class ItemLayout implements SharedItems {
     out.length = this.length;
     out.version = this.version(item);
     out.expiresAt = this.expiresAt(item);
-    out.reveals = this.insync(item) ? out.version : (0 as Sequence);
+    out.dependsOn = this.insync(item) ? out.version : (0 as Sequence);
   }
 
   /** The item that {@link matches} found last, if it has this hash; otherwise {@link none}. */
@@ -394,7 +394,7 @@ export class ItemLayout implements SharedItems {
   version(item: Handle): Sequence {
     const code = (this.#word(item, 5) >>> epochShift) & epochMask;
     const epoch = code === uncoded ? this.extras(item).epoch : this.#epochs.epochOf(code);
-    return (epoch * half + this.#word(item, 2)) as Sequence;
+    return (epoch * two32 + this.#word(item, 2)) as Sequence;
   }
 
   insync(item: Handle): boolean {
@@ -402,16 +402,16 @@ export class ItemLayout implements SharedItems {
   }
 
   stamp(item: Handle): Sequence {
-    const back = (this.#word(item, 5) >>> backShift) & backMax;
+    const back = (this.#word(item, 5) >>> deltaShift) & deltaMax;
     const version = this.version(item);
-    if (back < backMax) return (version - back) as Sequence;
+    if (back < deltaMax) return (version - back) as Sequence;
     const at = this.#locateExtras(item);
-    return (version - backIn(this.source, at)) as Sequence;
+    return (version - stampDeltaIn(this.source, at)) as Sequence;
   }
 
   /** Shard time; 0 means never. */
   expiresAt(item: Handle): ShardTime {
-    return ((this.#word(item, 4) & expiresMask) * half + this.#word(item, 3)) as ShardTime;
+    return ((this.#word(item, 4) & expiresMask) * two32 + this.#word(item, 3)) as ShardTime;
   }
 
   setExpiresAt(item: Handle, time: ShardTime): void {
@@ -419,7 +419,7 @@ export class ItemLayout implements SharedItems {
     const at = (item & slotMask) << 1;
     const clamped = Math.min(time, timeMax);
     words[at + 3] = clamped;
-    words[at + 4] = (words[at + 4]! & ~expiresMask) | Math.floor(clamped / half);
+    words[at + 4] = (words[at + 4]! & ~expiresMask) | Math.floor(clamped / two32);
   }
 
   /** The end of the item's grace period, after which it may be removed; 0 means never. */
@@ -574,7 +574,7 @@ export class ItemLayout implements SharedItems {
   }
 
   #codeOf(version: Sequence): number {
-    return this.#epochs.codeOf(Math.floor(version / half));
+    return this.#epochs.codeOf(Math.floor(version / two32));
   }
 
   #isLarge(item: Handle): boolean {
@@ -594,15 +594,15 @@ export class ItemLayout implements SharedItems {
     epoch: number,
     extras: boolean,
   ): void {
-    const back = Math.min(version - fields.stamp, backMax);
+    const back = Math.min(version - fields.stamp, deltaMax);
     const expires = Math.min(fields.expiresAt, timeMax);
     words[at + 2] = version;
     words[at + 3] = expires;
-    words[at + 4] = (words[at + 4]! & ~expiresMask) | Math.floor(expires / half);
+    words[at + 4] = (words[at + 4]! & ~expiresMask) | Math.floor(expires / two32);
     words[at + 5] =
       (words[at + 5]! & ((shortValueMax << valueShift) | sharedBit | markMask)) |
       (epoch << epochShift) |
-      (back << backShift) |
+      (back << deltaShift) |
       (fields.insync ? insyncBit : 0) |
       (extras ? extrasBit : 0);
   }

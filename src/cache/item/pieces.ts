@@ -71,9 +71,9 @@ export class Pieces {
 
   /** Updates a piece's neighbours after it is relocated. */
   moved(to: Handle): void {
-    const [before, behind] = [this.word(to, 0), this.word(to, 1)];
-    if (behind !== none) this.setWord(behind, 0, to);
-    if (before !== none) this.setWord(before, this.isPiece(before) ? 1 : firstPieceWord, to);
+    const [previous, next] = [this.word(to, 0), this.word(to, 1)];
+    if (next !== none) this.setWord(next, 0, to);
+    if (previous !== none) this.setWord(previous, this.isPiece(previous) ? 1 : firstPieceWord, to);
   }
 
   /** Overwrites the contents from `offset` on. */

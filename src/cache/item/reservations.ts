@@ -25,12 +25,12 @@ export class Reservations {
     return this.#all.length === 0;
   }
 
-  add(one: Reservation): void {
-    this.#all.push(one);
-    if (this.#index !== undefined) enter(this.#index, one);
+  add(entry: Reservation): void {
+    this.#all.push(entry);
+    if (this.#index !== undefined) addToIndex(this.#index, entry);
     else if (this.#all.length > unindexedMax) {
       this.#index = { byHandle: undefined, free: { slot: new Map(), first: new Map() } };
-      for (const each of this.#all) enter(this.#index, each);
+      for (const each of this.#all) addToIndex(this.#index, each);
     }
   }
 
@@ -55,47 +55,47 @@ export class Reservations {
 
   /** Takes a part reserved for contents of this size, or returns `none`. */
   take(part: Part, content: number): Handle {
-    const one =
+    const entry =
       this.#index === undefined
         ? this.#all.find((each) => each.content === content && each[part] !== none)
         : this.#index.free[part].get(content)?.pop();
-    if (one === undefined) return none;
-    const taken = one[part];
-    one[part] = none;
+    if (entry === undefined) return none;
+    const taken = entry[part];
+    entry[part] = none;
     this.#index?.byHandle?.delete(taken);
     return taken;
   }
 
   /** Tracks relocated memory. Returns whether it is a reserved slot. */
   onMoved(from: Handle, to: Handle): boolean {
-    const one =
+    const entry =
       this.#index === undefined
         ? this.#all.find(({ slot, first }) => slot === from || first === from)
         : this.#byHandle(this.#index).get(from);
-    if (one === undefined) return false;
-    const part = one.slot === from ? "slot" : "first";
-    one[part] = to;
+    if (entry === undefined) return false;
+    const part = entry.slot === from ? "slot" : "first";
+    entry[part] = to;
     this.#index?.byHandle?.delete(from);
-    this.#index?.byHandle?.set(to, one);
+    this.#index?.byHandle?.set(to, entry);
     return part === "slot";
   }
 
   #byHandle(index: Index): Map<Handle, Reservation> {
     if (index.byHandle !== undefined) return index.byHandle;
     index.byHandle = new Map();
-    for (const one of this.#all) index.byHandle.set(one.slot, one).set(one.first, one);
+    for (const entry of this.#all) index.byHandle.set(entry.slot, entry).set(entry.first, entry);
     return index.byHandle;
   }
 }
 
-function enter({ byHandle, free }: Index, one: Reservation): void {
-  byHandle?.set(one.slot, one).set(one.first, one);
-  if (one.slot !== none) addBySize(free.slot, one);
-  if (one.first !== none) addBySize(free.first, one);
+function addToIndex({ byHandle, free }: Index, entry: Reservation): void {
+  byHandle?.set(entry.slot, entry).set(entry.first, entry);
+  if (entry.slot !== none) addBySize(free.slot, entry);
+  if (entry.first !== none) addBySize(free.first, entry);
 }
 
-function addBySize(free: Map<number, Reservation[]>, one: Reservation): void {
-  const same = free.get(one.content);
-  if (same === undefined) free.set(one.content, [one]);
-  else same.push(one);
+function addBySize(free: Map<number, Reservation[]>, entry: Reservation): void {
+  const same = free.get(entry.content);
+  if (same === undefined) free.set(entry.content, [entry]);
+  else same.push(entry);
 }

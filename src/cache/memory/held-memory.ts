@@ -15,7 +15,7 @@ export class HeldMemory {
   readonly #preallocated: ArrayBuffer[] = [];
   #bufferBytes = 0;
   #bytes = 0;
-  #aside = 0;
+  #externalBytes = 0;
 
   constructor(bytesMax: number, allocate: AllocateBuffer) {
     this.#bytesMax = bytesMax;
@@ -27,8 +27,8 @@ export class HeldMemory {
   }
 
   /** The remaining capacity. Negative if other consumers have taken more of the limit. */
-  get roomBytes(): number {
-    return this.#bytesMax - this.#aside - this.#bytes;
+  get freeBytes(): number {
+    return this.#bytesMax - this.#externalBytes - this.#bytes;
   }
 
   get isWithinBound(): boolean {
@@ -37,12 +37,12 @@ export class HeldMemory {
 
   /** Sets how much of the limit is currently used elsewhere. */
   setAside(bytes: number): void {
-    this.#aside = bytes;
+    this.#externalBytes = bytes;
   }
 
   /** Reserves this many more bytes, if the limit allows. */
   hold(bytes: number): boolean {
-    if (bytes > this.roomBytes) return false;
+    if (bytes > this.freeBytes) return false;
     this.#bytes += bytes;
     return true;
   }

@@ -111,7 +111,7 @@ export class Regions {
     }
     const region = this.#at(min);
     const freeElsewhere = this.#touched - this.#used - (region.touched - region.used);
-    const room = Math.floor(this.#memory.roomBytes / this.#pageBytes);
+    const room = Math.floor(this.#memory.freeBytes / this.#pageBytes);
     if (region.used > freeElsewhere + room) return false;
     this.#evacuating = min;
     if (!this.#hasPages(region.used) && this.#add(region.used) === 0) this.#evacuating = 0;
@@ -191,7 +191,7 @@ export class Regions {
    * memory.
    */
   #add(pagesMin = 1): number {
-    if (this.#memory.roomBytes < this.#pageBytes) return 0;
+    if (this.#memory.freeBytes < this.#pageBytes) return 0;
     let others = 0;
     let number = this.#regions.length;
     for (let one = this.#regions.length - 1; one > 0; one--) {

@@ -34,7 +34,7 @@ type Build = { readonly filter: TagFilter; cursor: number; base: Sequence };
 
 const capacityMin = 256;
 /** A scan that fills more than this fraction of the filter restarts with twice the capacity. */
-const scannedPartMax = 0.75;
+const scanFillMax = 0.75;
 /** Bounds the capacity when writes with new tags outpace a scan. */
 const capacityPerItemMax = 16;
 
@@ -46,7 +46,7 @@ export class TagSkips implements TagSkipping {
   /** For each skipped tag, the shard's last sequence at that time. */
   readonly #stamps: TagStamps;
   /** The same for all tags of a namespace, and for all tags of the shard. */
-  readonly #forgotten = new Map<NamespaceId, Sequence>();
+  readonly #discarded = new Map<NamespaceId, Sequence>();
   #all = noSequence;
   #owner: TagOwner | undefined = undefined;
 
@@ -59,7 +59,7 @@ export class TagSkips implements TagSkipping {
     this.#setFilters(undefined, undefined);
     this.skippedAt = -1;
     this.#stamps.clear();
-    this.#forgotten.clear();
+    this.#discarded.clear();
     this.#all = noSequence;
   }
 
@@ -78,13 +78,14 @@ export class TagSkips implements TagSkipping {
   build(last: Sequence, max: number): Sequence {
     const existing = this.#filter;
     if (existing !== undefined && existing.size <= existing.capacity) return noSequence;
-    const next = this.#next ?? this.#begin(Math.max(capacityMin, (existing?.capacity ?? 0) / 2));
+    const next =
+      this.#next ?? this.#startBuild(Math.max(capacityMin, (existing?.capacity ?? 0) / 2));
     // A scan would store all deferred items at once.
     if (next.base !== noSequence || this.#host.deferred !== undefined) return next.base;
     this.#scan(next, max);
     const { size, capacity } = next.filter;
     const mayGrow = capacity < this.#host.index.size * capacityPerItemMax;
-    if (size > capacity * scannedPartMax && mayGrow) this.#begin(2 * capacity);
+    if (size > capacity * scanFillMax && mayGrow) this.#startBuild(2 * capacity);
     else if (next.cursor === walkEnd) next.base = last;
     return next.base;
   }
@@ -110,10 +111,10 @@ export class TagSkips implements TagSkipping {
   }
 
   /** The sequence of a skip that may have followed a load's stamp, or 0 if none. */
-  tooLateFor(owner: TagOwner, stamp: number, tags: readonly string[]): number {
+  staleBy(owner: TagOwner, stamp: number, tags: readonly string[]): number {
     if (tags.length === 0 || stamp > this.skippedAt) return 0;
     // ⚑ forgotten-skips-outdate-loads
-    const forgotten = this.#forgotten.get(owner.id) ?? 0;
+    const forgotten = this.#discarded.get(owner.id) ?? 0;
     let skipped = Math.max(this.#all, forgotten);
     for (const tag of tags) skipped = Math.max(skipped, this.#stamps.of(owner, tag));
     // ⚑ equal-stamp-precedes-skip
@@ -128,11 +129,11 @@ export class TagSkips implements TagSkipping {
     if (through === noSequence) return;
     this.#stamps.acknowledge(through);
     this.#stamps.forget(through, (id, stamp) => {
-      if (stamp > (this.#forgotten.get(id) ?? 0)) this.#forgotten.set(id, stamp);
+      if (stamp > (this.#discarded.get(id) ?? 0)) this.#discarded.set(id, stamp);
     });
   }
 
-  #begin(capacity: number): Build {
+  #startBuild(capacity: number): Build {
     const next = { filter: new TagFilter(capacity), cursor: 0, base: noSequence };
     this.#setFilters(this.#filter, next);
     return next;

@@ -39,7 +39,7 @@ export class TagStamps {
   /** Changes above `#acked`, oldest first. Each holds a reference to its tag's number. */
   readonly #changes = new TagChanges();
   /** An earlier stamp of each tag with such changes: the last acknowledged one, if any. */
-  #settled = new Map<number, Sequence>();
+  #ackedStamps = new Map<number, Sequence>();
   /** The first invalidation of each minute, for as long as loads may take. */
   #marks: { readonly time: number; readonly sequence: Sequence }[] = [];
   /** The newest stamp at the point when the node had interned `added` tags. */
@@ -136,8 +136,8 @@ export class TagStamps {
       if (change === undefined || change.sequence > acked) return;
       this.#changes.shift();
       const { number, after } = change;
-      if (this.at(number) !== after) this.#settled.set(number, after);
-      else if (this.#settled.size > 0) this.#settled.delete(number);
+      if (this.at(number) !== after) this.#ackedStamps.set(number, after);
+      else if (this.#ackedStamps.size > 0) this.#ackedStamps.delete(number);
       this.#names.release(number);
     }
   }
@@ -152,7 +152,7 @@ export class TagStamps {
       const { number, before } = change;
       // ⚑ earlier-stamp-restored
       this.#set(number, before);
-      if (this.#settled.get(number) === before) this.#settled.delete(number);
+      if (this.#ackedStamps.get(number) === before) this.#ackedStamps.delete(number);
       this.#names.release(number);
     }
   }
@@ -196,7 +196,7 @@ export class TagStamps {
       if (change === undefined) return;
       if (!isOurs(change.number)) this.#changes.push(change);
       else {
-        this.#settled.delete(change.number);
+        this.#ackedStamps.delete(change.number);
         this.#names.release(change.number);
       }
     }
@@ -206,7 +206,7 @@ export class TagStamps {
     this.#each((number) => this.#set(number, none));
     for (const { number } of this.#changes) this.#names.release(number);
     this.#changes.clear();
-    this.#settled.clear();
+    this.#ackedStamps.clear();
     this.#acked = none;
     this.#marks = [];
     this.#generations = [];
@@ -222,7 +222,7 @@ export class TagStamps {
       this.#changes.push(change);
       this.#names.retain(change.number);
     }
-    this.#settled = new Map(from.#settled);
+    this.#ackedStamps = new Map(from.#ackedStamps);
     this.#acked = from.#acked;
     this.#marks = [...from.#marks];
   }
@@ -245,7 +245,7 @@ export class TagStamps {
       if (existing === undefined) numbers.set(owner, [number]);
       else existing.push(number);
     });
-    if (isSorted) for (const some of numbers.values()) some.sort((a, b) => this.at(a) - this.at(b));
+    if (isSorted) for (const list of numbers.values()) list.sort((a, b) => this.at(a) - this.at(b));
     return numbers;
   }
 
@@ -271,7 +271,7 @@ export class TagStamps {
       assert(sequence > this.#acked, "changes that are acknowledged are not kept");
       changed.add(number);
     }
-    for (const number of this.#settled.keys()) {
+    for (const number of this.#ackedStamps.keys()) {
       assert(changed.has(number), "only tags with changes have a stamp before them");
     }
   }
@@ -279,14 +279,14 @@ export class TagStamps {
   /** The stamp of this tag that invalidated an item, preferring an acknowledged one. */
   #invalidatingStamp(number: number, last: Sequence, stamp: Sequence): Sequence {
     if (last <= this.#acked) return last;
-    const settled = this.#settled.get(number) ?? none;
+    const settled = this.#ackedStamps.get(number) ?? none;
     return settled > stamp ? settled : last;
   }
 
   /** Changes a stamp so that it can be undone. The caller has taken a reference to the number. */
   #change(number: number, sequence: Sequence, after: Sequence): void {
     const before = this.at(number);
-    if (before !== none && !this.#settled.has(number)) this.#settled.set(number, before);
+    if (before !== none && !this.#ackedStamps.has(number)) this.#ackedStamps.set(number, before);
     this.#changes.push({ sequence, number, before, after });
     this.#set(number, after);
   }

@@ -20,7 +20,7 @@ import {
   type RequestRefusal,
   refuse,
 } from "./request-check.js";
-import { roomFor } from "./room.js";
+import { planEvictions } from "./room.js";
 import { sumOf } from "./set.js";
 
 /** The fraction of a shard's share that dirty items may fill. Everything else is evictable. */
@@ -31,7 +31,7 @@ const unread: Evaluation = {
   status: "UNREAD",
   outcome: { ...done, status: "MISS" },
   version: 0 as Sequence,
-  reveals: 0 as Sequence,
+  dependsOn: 0 as Sequence,
   insync: false,
 };
 
@@ -62,7 +62,7 @@ export function decideWriteBehind(
   const item = dirtyContent(record, decision.last);
   const evictions =
     backlogRefusal(decision, record) ??
-    roomFor(decision, [{ key, item, replaced: target.present }]);
+    planEvictions(decision, [{ key, item, replaced: target.present }]);
   if ("kind" in evictions) return evictions;
   const records = [...evictions, record];
   return { kind: "apply", records, insync: true, outcome, existed: target.live !== none };

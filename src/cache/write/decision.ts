@@ -32,7 +32,7 @@ export type Writer = {
 export const done: MutationOutcome = { status: "STORED", value: 0, expiresAt: 0 as ShardTime };
 
 /** Only another write-behind write may replace a dirty item. */
-export const stillDirty =
+export const dirtyMessage =
   "the item has a write-behind change that is not yet flushed to the origin";
 
 export class Decision {
@@ -103,15 +103,15 @@ export class Decision {
 
   /**
    * The response to a write whose condition does not hold.
-   * @param lateBy the record that made its value stale, or 0
+   * @param staleBy the record that made its value stale, or 0
    */
-  notMet(target: Target, insync: boolean, lateBy = 0): Evaluation {
+  notMet(target: Target, insync: boolean, staleBy = 0): Evaluation {
     const { items } = this.state;
     const { live } = target;
     const version = live === none ? (0 as Sequence) : items.version(live);
-    const revealed = live === none ? this.revealedByMiss(target) : version;
+    const observed = live === none ? this.missDependency(target) : version;
     // Even an async reply must not reveal an in-sync record before that is acknowledged.
-    const shows = live === none ? revealed > 0 : items.insync(live);
+    const exposesInsync = live === none ? observed > 0 : items.insync(live);
     const expiry = live === none ? (0 as ShardTime) : items.expiresAt(live);
     return {
       kind: "answer",
@@ -119,13 +119,13 @@ export class Decision {
       outcome: { status: "CONDITION_NOT_MET", value: version, expiresAt: expiry },
       version,
       // ⚑ refusal-waits-for-copies
-      reveals: Math.max(revealed, lateBy) as Sequence,
-      insync: insync || shows || lateBy > 0,
+      dependsOn: Math.max(observed, staleBy) as Sequence,
+      insync: insync || exposesInsync || staleBy > 0,
     };
   }
 
-  revealedByMiss({ hash, present }: Target): Sequence {
-    return this.state.revealedByMiss(this.namespace, hash, present);
+  missDependency({ hash, present }: Target): Sequence {
+    return this.state.missDependency(this.namespace, hash, present);
   }
 
   /**

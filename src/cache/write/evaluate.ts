@@ -10,7 +10,7 @@ import { codedResult, type StepProgram } from "../../model/step.js";
 import { none } from "../eviction/item-access.js";
 import type { ShardState } from "../shard-state.js";
 import { decideWriteBehind } from "./behind.js";
-import { Decision, stillDirty, type Writer } from "./decision.js";
+import { Decision, dirtyMessage, type Writer } from "./decision.js";
 import { decideFill } from "./fill.js";
 import { decideDelete, decideInvalidation } from "./invalidate.js";
 import { checkIdentity, checkKey, checkRecords, refuse } from "./request-check.js";
@@ -61,7 +61,7 @@ function decide(
   // ⚑ dirty-is-not-replaced
   if (isWrite && target.present !== none && state.isDirty(namespace, target.present)) {
     const isLoaded = request.kind === "set" && request.loadStamp !== undefined;
-    return isLoaded ? decision.notMet(target, true) : refuse("ORIGIN_BUSY", stillDirty);
+    return isLoaded ? decision.notMet(target, true) : refuse("ORIGIN_BUSY", dirtyMessage);
   }
   switch (request.kind) {
     case "set":
@@ -110,7 +110,7 @@ function replayResponse(
     outcome,
     version,
     // ⚑ repetition-waits-for-copies
-    reveals: version,
+    dependsOn: version,
     // The record of a touch does not indicate whether it shortened the TTL.
     insync: insync || concern === "insync" || kind === "touch",
     acceptsFewReplicas: !insync && concern !== "insync",

@@ -17,7 +17,7 @@ import { decideSet, outdatedBy } from "./set.js";
  */
 const loadedJitterPct = 10;
 
-const overtaken: MutationOutcome = { ...done, status: "CONDITION_NOT_MET" };
+const superseded: MutationOutcome = { ...done, status: "CONDITION_NOT_MET" };
 
 /**
  * Stores a loaded value if its lease is still valid. The load began at the lease's stamp. In every
@@ -33,8 +33,8 @@ export function decideFill(decision: Decision, target: Target, request: FillRequ
   const records = [{ kind: "lease-end", hash } as const];
   if (storesNothing(request, namespace.config)) {
     // A caller that arrived after a change must not see the earlier state.
-    const isLate = outdatedBy(decision, target, request.lease, request.tags) > 0;
-    const outcome = isLate ? overtaken : done;
+    const isStale = outdatedBy(decision, target, request.lease, request.tags) > 0;
+    const outcome = isStale ? superseded : done;
     return { kind: "apply", records, insync: false, outcome, existed: false };
   }
   const isNegative = request.loaded.kind === "not-found";

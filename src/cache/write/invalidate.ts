@@ -38,9 +38,9 @@ export function decideInvalidation(
     );
   }
   const tags = [...new Set(request.tags)];
-  const { tagsAtOnceMax } = decision.state.floors;
-  if (tags.length > tagsAtOnceMax) {
-    return refuse("INVALID_ARGUMENT", `cannot invalidate more than ${tagsAtOnceMax} tags at once`);
+  const { batchTagsMax } = decision.state.floors;
+  if (tags.length > batchTagsMax) {
+    return refuse("INVALID_ARGUMENT", `cannot invalidate more than ${batchTagsMax} tags at once`);
   }
   return {
     kind: "apply",
@@ -68,7 +68,7 @@ function recordsOf(
 function hardRecords({ state, namespace }: Decision, tags: readonly string[]): DataRecord[] {
   const { id } = namespace;
   if (tags.length === 0) return [{ kind: "invalidate-namespace", namespace: id }];
-  const records: DataRecord[] = state.floors.makeRoom(namespace, tags);
+  const records: DataRecord[] = state.floors.evictionsFor(namespace, tags);
   for (const tag of tags) records.push({ kind: "invalidate-tag", namespace: id, tag });
   return records;
 }

@@ -18,19 +18,19 @@ const itemsPerBatch = 256;
 const pagesPerBatch = 64;
 
 export class ReadAhead {
-  readonly #ask: (request: Uint8Array) => Uint8Array;
+  readonly #roundTrip: (request: Uint8Array) => Uint8Array;
   #bytes = 0;
   /** Prefetched responses that have not been consumed. */
-  readonly #early = new Map<string, Fetched>();
+  readonly #prefetched = new Map<string, Fetched>();
   readonly #requested = new Set<string>();
   /** For each expected key, the list that last included it and its index there. */
   readonly #expected = new Map<string, readonly [keys: readonly Uint8Array[], at: number]>();
   /** Round trips for the pages of each key. */
   readonly #pageMisses = new Map<string, number>();
 
-  /** @param ask blocks until the primary has responded */
-  constructor(ask: (request: Uint8Array) => Uint8Array) {
-    this.#ask = ask;
+  /** @param roundTrip blocks until the primary has responded */
+  constructor(roundTrip: (request: Uint8Array) => Uint8Array) {
+    this.#roundTrip = roundTrip;
   }
 
   expect(keys: readonly Uint8Array[]): void {
@@ -43,15 +43,15 @@ export class ReadAhead {
   /** @throws {CacheError} on a conflict, or when the operation reads too much */
   readonly fetch = (request: Fetch): Fetched => {
     const name = nameOf(request);
-    const early = this.#early.get(name);
-    if (early !== undefined && this.#early.delete(name)) return early;
+    const prefetched = this.#prefetched.get(name);
+    if (prefetched !== undefined && this.#prefetched.delete(name)) return prefetched;
     const requests = [request];
     this.#requested.add(name);
-    for (const next of this.#following(request)) {
+    for (const next of this.#prefetchFor(request)) {
       const nextName = nameOf(next);
       if (!this.#requested.has(nextName)) requests.push(next);
     }
-    const response = this.#ask(fetchRequest.encode(requests));
+    const response = this.#roundTrip(fetchRequest.encode(requests));
     this.#bytes += response.length;
     if (this.#bytes > fetchedBytesMax) {
       const text = `the operation reads more than ${fetchedBytesMax} bytes`;
@@ -64,12 +64,12 @@ export class ReadAhead {
     for (const [at, one] of others.entries()) {
       const nextName = nameOf(requests[at + 1] ?? request);
       this.#requested.add(nextName);
-      this.#early.set(nextName, one);
+      this.#prefetched.set(nextName, one);
     }
     return first;
   };
 
-  #following(request: Fetch): Fetch[] {
+  #prefetchFor(request: Fetch): Fetch[] {
     if (request.kind === "item") {
       const [keys, at] = this.#expected.get(byteText(request.key)) ?? [[], 0];
       return keys.slice(at + 1, at + itemsPerBatch).map((key) => ({ kind: "item", key }));

@@ -1,12 +1,12 @@
 // Checks that a write fits its namespace's budget and the node's memory, and plans evictions.
 
-import { needsVersion, spokenVersions } from "../../model/cluster-version.js";
+import { needsVersion, supportedVersions } from "../../model/cluster-version.js";
 import { type EvictRecord, hasOptionalFields, rareFields } from "../../model/data-record.js";
 import type { Sequence } from "../../model/ids.js";
 import type { Evaluation, Eviction } from "../../model/shard-store.js";
 import { evictionsFor, marginBytesOf, noItems } from "../budget/budget.js";
 import type { Demand, Shortage } from "../budget/demand.js";
-import { type Amount, nothing } from "../budget/shared-budget.js";
+import { type Amount, zeroAmount } from "../budget/shared-budget.js";
 import { type Handle, none } from "../eviction/item-access.js";
 import { footprintOf } from "../footprint.js";
 import { awaitsDeferred } from "../large-groups.js";
@@ -37,7 +37,7 @@ const shortByItems = 4;
  * @param pages the pages that the write rewrites
  * @param deleted the items that it removes; `none` for a key without one
  */
-export function roomFor(
+export function planEvictions(
   decision: Decision,
   items: readonly Stored[],
   pages: readonly NewItem[] = [],
@@ -61,7 +61,7 @@ export function roomFor(
     const isPaged = paged !== undefined;
     const isBounded = !isPaged || grown > 0;
     const refusal =
-      tooNew(state, item) ?? (isBounded ? tooLarge(decision, bytes, isPaged) : undefined);
+      checkFields(state, item) ?? (isBounded ? tooLarge(decision, bytes, isPaged) : undefined);
     if (refusal !== undefined) return refusal;
     written += bytes - (paged?.footprint ?? 0);
     stored += bytes;
@@ -80,11 +80,11 @@ export function roomFor(
   const { mayExceedLimit } = decision;
   if (lacksDisk(decision)) return refuse("OUT_OF_MEMORY", diskFull);
   const demand: Demand = { growth, replaced, now, largest, isPersistent, mayExceedLimit };
-  const tooMuch =
+  const overLimit =
     items.length > 1 && !mayExceedLimit
       ? exceedsBudget(namespace, { bytes: stored, items: items.length }, demand)
       : undefined;
-  if (tooMuch !== undefined) return tooMuch;
+  if (overLimit !== undefined) return overLimit;
   if (awaitsDeferred(state, namespace, growth.bytes)) {
     return { ...refuse("OVERLOADED", "an earlier large write is pending; retry"), isEarly: true };
   }
@@ -103,7 +103,7 @@ export function roomFor(
   }
   const { wanted } = namespace.budget;
   if (growth.bytes >= wanted.bytes && growth.items >= wanted.items)
-    namespace.budget.wanted = nothing;
+    namespace.budget.wanted = zeroAmount;
   decision.elsewhere = elsewhere;
   return evictions;
 }
@@ -120,7 +120,7 @@ function outOfMemory({ state, namespace }: Decision, written: number): Refusal {
   const donor = own ?? (namespace.evicts ? namespace.budget : undefined);
   if (donor) donor.shortBy = Math.max(donor.shortBy + written, shortByItems * written);
   if (!namespace.evicts) return { ...refuse("OUT_OF_MEMORY", text), isEarly: own !== undefined };
-  return wait(state, namespace, nothing, text);
+  return wait(state, namespace, zeroAmount, text);
 }
 
 function refusalFor(shortage: Shortage, { state, namespace }: Decision, growth: Amount): Refusal {
@@ -131,8 +131,8 @@ function refusalFor(shortage: Shortage, { state, namespace }: Decision, growth: 
     return { ...refuse("OVERLOADED", text), isEarly: true };
   }
   if (namespace.mayRefuse) {
-    const why = namespace.evicts ? "of keys without a TTL and has" : "and has";
-    const text = `namespace ${settings.name} is full ${why} eviction=${config.eviction}`;
+    const reason = namespace.evicts ? "of keys without a TTL and has" : "and has";
+    const text = `namespace ${settings.name} is full ${reason} eviction=${config.eviction}`;
     const full = refuse("OUT_OF_MEMORY", shortage === "never" ? text : `${text}: ${nodeFull}`);
     return { ...full, isEarly: mayHaveDeadItems(namespace) || state.memory.deferred.size > 0 };
   }
@@ -146,8 +146,8 @@ function refusalFor(shortage: Shortage, { state, namespace }: Decision, growth: 
 }
 
 /** Rejects a field that nodes of an older release may not support. */
-function tooNew({ rules }: ShardState, item: NewItem["item"]): Refusal | undefined {
-  if (rules.clusterVersion === spokenVersions.newest) return undefined;
+function checkFields({ rules }: ShardState, item: NewItem["item"]): Refusal | undefined {
+  if (rules.clusterVersion === supportedVersions.newest) return undefined;
   const versions = { needed: rareFields.neededVersion(item), present: rules.clusterVersion };
   if (versions.needed <= versions.present) return undefined;
   const { code, message } = needsVersion("a field of this item", versions);
@@ -199,7 +199,7 @@ function canEvictElsewhere(namespace: Namespace): boolean {
 }
 
 /** Defers a write, and triggers eviction to make space for it. */
-function wait(state: ShardState, namespace: Namespace, growth: Amount, why: string): Refusal {
+function wait(state: ShardState, namespace: Namespace, growth: Amount, reason: string): Refusal {
   const { budget } = namespace;
   const { wanted } = budget;
   const itemsMax = namespace.config.maxItems > 0 ? budget.itemsMax : 0;
@@ -210,6 +210,6 @@ function wait(state: ShardState, namespace: Namespace, growth: Amount, why: stri
     };
   }
   state.watchlist.add(namespace);
-  const refusal = refuse("OVERLOADED", `${why}: eviction is in progress, try again`);
+  const refusal = refuse("OVERLOADED", `${reason}: eviction is in progress, try again`);
   return { ...refusal, isEarly: true };
 }

@@ -30,7 +30,7 @@ import {
   type RequestRefusal,
   refuse,
 } from "./request-check.js";
-import { roomFor } from "./room.js";
+import { planEvictions } from "./room.js";
 import { isSooner } from "./ttl.js";
 
 /** @param isNegative whether this is a negative entry */
@@ -48,14 +48,14 @@ export function decideSet(
   const { condition, ignoreDeletes } = request;
   const isOldest = ignoreDeletes && request.loadStamp === earliestStamp;
   const loadStamp = isOldest ? (namespace.stamps.createdAt ?? earliestStamp) : request.loadStamp;
-  const lateBy =
+  const staleBy =
     loadStamp === undefined ? 0 : outdatedBy(decision, target, loadStamp, tags, ignoreDeletes);
-  if (lateBy > 0 || !decision.holds(condition, target)) {
-    return decision.notMet(target, insync, lateBy);
+  if (staleBy > 0 || !decision.holds(condition, target)) {
+    return decision.notMet(target, insync, staleBy);
   }
   const expiry = decision.expiry(target, request.ttl, request.ttlJitterPct);
   const outcome: MutationOutcome = { status: "STORED", value: 0, expiresAt: expiry };
-  return stored(decision, target, outcome, {
+  return planWrite(decision, target, outcome, {
     kind: "set",
     namespace: namespace.id,
     key: request.key,
@@ -88,8 +88,8 @@ export function outdatedBy(
   // A stamp from before a merge may be the other shard's, so it is refused in either case.
   const deleted = ignoreDeletes ? state.past.tables.through : state.deletedAt(hash);
   const softened = namespace.soft.of(loadStamp, tags)?.sequence ?? 0;
-  const invalidated = namespace.stamps.tooLateFor(loadStamp, tags);
-  const skipped = state.skips.tooLateFor(namespace, loadStamp, tags);
+  const invalidated = namespace.stamps.staleBy(loadStamp, tags);
+  const skipped = state.skips.staleBy(namespace, loadStamp, tags);
   return Math.max(loadStamp < deleted ? deleted : 0, invalidated, softened, skipped);
 }
 
@@ -110,7 +110,7 @@ export function decideIncrement(
   const item = target.live === none ? undefined : state.items.fields(target.live);
   const expiry = item?.expiresAt ?? decision.expiry(target, request.ttl);
   const outcome: MutationOutcome = { status: "INCREMENTED", value: sum, expiresAt: expiry };
-  return stored(decision, target, outcome, {
+  return planWrite(decision, target, outcome, {
     ...(item === undefined ? freshFields(namespace) : rareFields.of(item)),
     kind: "set",
     namespace: namespace.id,
@@ -140,21 +140,21 @@ export function decideTouch(decision: Decision, target: Target, request: TouchRe
   if (malformed !== undefined) return malformed;
   const insync = decision.isInsync(false);
   if (target.live === none) {
-    const reveals = decision.revealedByMiss(target);
+    const dependsOn = decision.missDependency(target);
     return {
       kind: "answer",
       status: "MISS",
       outcome: { ...done, status: "MISS" },
       version: 0 as Sequence,
-      reveals,
-      insync: insync || reveals > 0,
+      dependsOn,
+      insync: insync || dependsOn > 0,
     };
   }
   const expiry = renewedExpiry(decision, target.live, decision.expiry(target, request.ttl));
   const outcome: MutationOutcome = { status: "TOUCHED", value: 0, expiresAt: expiry };
   if (isSpared(decision, target.live)) {
     const item = decision.state.items.fields(target.live);
-    return stored(decision, target, outcome, {
+    return planWrite(decision, target, outcome, {
       ...rareFields.of(item),
       kind: "set",
       namespace: decision.namespace.id,
@@ -184,13 +184,13 @@ function freshFields({ config }: Namespace): RareFields {
 }
 
 /** Returns the record, preceded by the evictions that it needs, or a rejection. */
-function stored(
+function planWrite(
   decision: Decision,
   { present, live }: Target,
   outcome: MutationOutcome,
   record: SetRecord,
 ): Evaluation {
-  const evictions = roomFor(decision, [{ key: record.key, item: record, replaced: present }]);
+  const evictions = planEvictions(decision, [{ key: record.key, item: record, replaced: present }]);
   if ("kind" in evictions) return evictions;
   const records = [...evictions, record];
   return { kind: "apply", records, insync: record.insync, outcome, existed: live !== none };

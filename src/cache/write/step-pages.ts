@@ -52,7 +52,7 @@ class Page {
 type ReadPage = (page: Pick<Page, "number" | "handle">) => Uint8Array | undefined;
 
 /** How many earlier edits are searched for one that a new edit overwrites. */
-const checkBackMax = 8;
+const lookBackMax = 8;
 /** The limit on unapplied edits of a page that will be logged in full. */
 const pendingMax = 32;
 const lookupKey = pageKey(emptyBytes, 0);
@@ -221,7 +221,7 @@ export class DraftPages implements StepPages {
 /** The index of a recent edit of exactly the same bytes, such as a row's count; −1 means none. */
 function overwrittenBy({ at, removed, added }: PageEdit, edits: readonly PageEdit[]): number {
   if (added.length !== removed) return -1;
-  for (let i = edits.length - 1; i >= 0 && i >= edits.length - checkBackMax; i--) {
+  for (let i = edits.length - 1; i >= 0 && i >= edits.length - lookBackMax; i--) {
     const other = edits[i] as PageEdit;
     if (other.added.length !== other.removed) break;
     if (other.at === at && other.removed === removed) return i;

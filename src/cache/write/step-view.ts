@@ -24,7 +24,7 @@ import type {
 import { type Handle, none } from "../eviction/item-access.js";
 import type { NewItem } from "../node-memory.js";
 import { keysFrom } from "../walk.js";
-import { type Decision, stillDirty, type Target } from "./decision.js";
+import { type Decision, dirtyMessage, type Target } from "./decision.js";
 import { isSpared, renewedExpiry } from "./renewal.js";
 import { checkItemTags, checkKey, checkTtl, checkValue } from "./request-check.js";
 import type { Stored } from "./room.js";
@@ -45,7 +45,7 @@ export class StepView implements StepItems {
   readonly now: ShardTime;
   readonly last: Sequence;
   /** The sequence that must be acknowledged before the reply; see {@link ReadResult}. */
-  reveals = 0 as Sequence;
+  dependsOn = 0 as Sequence;
   /** The highest sequence that the step has read, acknowledged or not. */
   newest = 0 as Sequence;
   /** Whether the step read an absent key. */
@@ -188,8 +188,8 @@ export class StepView implements StepItems {
   keys(cursor: number, looks: number, pattern: Uint8Array): StepKeys {
     const { state, namespace, now } = this.#decision;
     const query = { prefix: emptyBytes, pattern, looks, headBytes: 0 };
-    const { entries, to, reveals } = keysFrom(state, namespace, cursor % walkEnd, query, now);
-    this.#dependOn(reveals);
+    const { entries, to, dependsOn } = keysFrom(state, namespace, cursor % walkEnd, query, now);
+    this.#dependOn(dependsOn);
     const stored = { keys: entries.map(({ key }) => key), cursor: to < walkEnd ? to : 0 };
     const used = { find: (key: Uint8Array) => this.#findDraft(key), all: () => this.#drafts };
     return withOwnChanges(stored, pattern, used);
@@ -296,7 +296,7 @@ export class StepView implements StepItems {
   /**
    * Tags count towards the record size: a record above the message limit would stall replication.
    */
-  requireRoomForTags(changes: readonly GroupChange[]): void {
+  checkSizeWithTags(changes: readonly GroupChange[]): void {
     let bytes = this.#bytes;
     for (const change of changes) {
       if (change.kind === "set") for (const tag of change.tags) bytes += utf8Length(tag);
@@ -325,7 +325,7 @@ export class StepView implements StepItems {
     if (this.#request.isRead) throw readOnly();
     const draft = this.#draftOf(key);
     if (this.#decision.state.dirty.has(this.#decision.namespace.id, draft.key)) {
-      throw new CacheError("ORIGIN_BUSY", stillDirty);
+      throw new CacheError("ORIGIN_BUSY", dirtyMessage);
     }
     if (draft.change === undefined) this.#count(key.length);
     if (this.isReplay || this.#drafts.length <= this.#keysMax) return draft;
@@ -371,7 +371,7 @@ export class StepView implements StepItems {
     const { state, namespace, now } = this.#decision;
     const { live, hash } = target;
     if (live === none) {
-      this.#dependOn(this.#decision.revealedByMiss(target));
+      this.#dependOn(this.#decision.missDependency(target));
       this.hasMissed = true;
       if (!this.isReplay) namespace.countMiss(hash, now);
       return;
@@ -383,7 +383,7 @@ export class StepView implements StepItems {
   }
 
   #dependOn(sequence: Sequence): void {
-    if (sequence > this.reveals) this.reveals = sequence;
+    if (sequence > this.dependsOn) this.dependsOn = sequence;
     if (sequence > this.newest) this.newest = sequence;
   }
 

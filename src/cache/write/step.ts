@@ -11,7 +11,7 @@ import type { StepProgram } from "../../model/step.js";
 import { reusePageBuffers } from "../page-edits.js";
 import { type Decision, done } from "./decision.js";
 import { type RequestRefusal, refuse } from "./request-check.js";
-import { roomFor } from "./room.js";
+import { planEvictions } from "./room.js";
 import { StepView } from "./step-view.js";
 
 /** The cluster version that introduced steps. */
@@ -48,7 +48,7 @@ function commit(decision: Decision, view: StepView, result: Uint8Array): Evaluat
   const needsReplicas = view.needsReplicas();
   const changes = view.changes(needsReplicas);
   const dedupe = decision.dedupe(done);
-  const { reveals, awaits } = view;
+  const { dependsOn, awaits } = view;
   // A no-op result is recorded too if the request may be retried.
   if (changes.length === 0 && (dedupe === undefined || awaits !== undefined)) {
     const status = view.hasMissed ? "MISS" : "UNCHANGED";
@@ -58,8 +58,8 @@ function commit(decision: Decision, view: StepView, result: Uint8Array): Evaluat
       status,
       outcome: done,
       version,
-      reveals,
-      insync: reveals > 0,
+      dependsOn,
+      insync: dependsOn > 0,
       result,
       awaits,
       acceptsFewReplicas: view.awaitsReplicas,
@@ -68,12 +68,12 @@ function commit(decision: Decision, view: StepView, result: Uint8Array): Evaluat
   }
   // If a failover lost a no-op result, a delayed duplicate could still take effect.
   // ⚑ empty-step-follows-write-concern
-  const isDemanded = changes.length === 0 ? decision.isInsync(false) : needsReplicas;
-  const insync = isDemanded || view.awaitsReplicas;
+  const isRequired = changes.length === 0 ? decision.isInsync(false) : needsReplicas;
+  const insync = isRequired || view.awaitsReplicas;
   const pages = view.pageChanges();
-  view.requireRoomForTags(changes);
+  view.checkSizeWithTags(changes);
   const { items, deleted } = view.displaced(changes);
-  const evictions = roomFor(decision, items, view.pagesToAllocate(), deleted);
+  const evictions = planEvictions(decision, items, view.pagesToAllocate(), deleted);
   if ("kind" in evictions) return evictions;
   const { id } = decision.namespace;
   const retained = dedupe && result.length <= limits.stepResultBytesMax ? result : undefined;
@@ -87,10 +87,10 @@ function commit(decision: Decision, view: StepView, result: Uint8Array): Evaluat
     kind: "apply",
     records,
     insync,
-    acceptsFewReplicas: !isDemanded,
+    acceptsFewReplicas: !isRequired,
     outcome: done,
     existed: false,
-    step: { result, reveals, recreated: view.recreated() },
+    step: { result, dependsOn, recreated: view.recreated() },
   };
 }
 

@@ -181,9 +181,9 @@ export class Lane {
 
   /** A failing target gets one request at a time. */
   #canSend(): boolean {
-    const hasRoom = this.#inFlight.size < (this.#backoffMs > 0 ? 1 : inFlightMax);
+    const hasCapacity = this.#inFlight.size < (this.#backoffMs > 0 ? 1 : inFlightMax);
     const isOpen = this.#namesInFlight < namesInFlightMax && this.#bytesInFlight < this.#window;
-    return hasRoom && isOpen && !this.#pending.isEmpty;
+    return hasCapacity && isOpen && !this.#pending.isEmpty;
   }
 
   /** The names leave the pending set, so one that arrives again meanwhile is sent again. */

@@ -1,6 +1,6 @@
 // Checks that the namespaces' memory limits fit the memory of the ACTIVE nodes (PROTOCOL §8, §C2).
 
-import { type MapPart, ofPart, SortedMap } from "../../base/sorted-map.js";
+import { type MapPart, memoizeByPart, SortedMap } from "../../base/sorted-map.js";
 import { directVersionsSince } from "../../model/cluster-version.js";
 import type { NodeId } from "../../model/ids.js";
 import { grantsSince } from "../../model/memory/room.js";
@@ -64,7 +64,7 @@ export function budgetSites(basis: BudgetBasis): readonly Site[] {
   }));
 }
 
-function shortOf(balances: readonly BudgetBalance[]): BudgetBalance | undefined {
+function findShortfall(balances: readonly BudgetBalance[]): BudgetBalance | undefined {
   return balances.find(({ needed, available }) => needed > available);
 }
 
@@ -79,7 +79,7 @@ export function withReserve(bytes: number, replicaCount: number): number {
 
 type Reserved = { readonly fixed: number; readonly automatic: number };
 
-const reservedInPart = ofPart(({ values }: MapPart<string, NamespaceRecord>) => ({
+const reservedInPart = memoizeByPart(({ values }: MapPart<string, NamespaceRecord>) => ({
   fixed: sumOfBytes(values.filter(({ config }) => config.maxBytesPct === 0)),
   automatic: sumOfBytes(values.filter(({ config }) => config.maxBytesPct > 0)),
 }));
@@ -140,13 +140,13 @@ export function budgetRefusal(
     const leaving = basis.nodes.get(change.without);
     const { namespaces, settings, clusterVersion } = basis;
     const nodes = new Map([...basis.nodes].filter(([id]) => id !== change.without));
-    const short = shortOf(budgetBalances({ nodes, namespaces, settings, clusterVersion }));
-    const isConcerned = short !== undefined && isAt(short.site, leaving);
-    return isConcerned ? shortfallRefusal(`without ${change.without}`, short) : undefined;
+    const short = findShortfall(budgetBalances({ nodes, namespaces, settings, clusterVersion }));
+    const isAffected = short !== undefined && isAt(short.site, leaving);
+    return isAffected ? shortfallRefusal(`without ${change.without}`, short) : undefined;
   }
   const total = totalBytes(basis, change);
   if (total <= totalBytes(basis)) return undefined;
-  const short = shortOf(budgetBalances(basis, total));
+  const short = findShortfall(budgetBalances(basis, total));
   return short && shortfallRefusal(`with ${change.namespace}`, short);
 }
 
@@ -156,10 +156,10 @@ export function budgetRefusal(
  */
 export function largestFittingSize(namespace: string, basis: BudgetBasis): number {
   const others = totalBytes(basis, { namespace, config: undefined });
-  const rooms = budgetBalances(basis).map(
+  const capacities = budgetBalances(basis).map(
     ({ site, available }) => (available * 100) / (site.copies * (100 + fragmentationPct)),
   );
-  return Math.max(0, Math.floor((Math.min(...rooms) - others) / mib)) * mib;
+  return Math.max(0, Math.floor((Math.min(...capacities) - others) / mib)) * mib;
 }
 
 /** Like {@link budgetRefusal}, after any number of namespaces have changed. */
@@ -169,7 +169,7 @@ export function growthRefusal(
 ): Refusal | undefined {
   const { clusterVersion } = basis;
   if (totalBytes(basis) <= totalBytes({ namespaces: before, clusterVersion })) return undefined;
-  const short = shortOf(budgetBalances(basis));
+  const short = findShortfall(budgetBalances(basis));
   return short && shortfallRefusal("with this policy", short);
 }
 
@@ -190,7 +190,7 @@ export function settingsRefusal(
   what: string,
 ): Refusal | undefined {
   const { nodes, namespaces, clusterVersion } = basis;
-  const short = shortOf(budgetBalances({ nodes, namespaces, settings, clusterVersion }));
+  const short = findShortfall(budgetBalances({ nodes, namespaces, settings, clusterVersion }));
   if (short === undefined) return undefined;
   const { site, needed, available } = short;
   const message =
@@ -205,33 +205,33 @@ export function settingsRefusal(
  * counts until it is drained or removed, since most failed nodes return.
  */
 export function refitAutomatic(draft: Draft): void {
-  const following = [...draft.namespaces.values()].filter(({ config }) => config.maxBytesPct > 0);
-  if (following.length === 0) return;
+  const automatics = [...draft.namespaces.values()].filter(({ config }) => config.maxBytesPct > 0);
+  if (automatics.length === 0) return;
   // A new cluster has no memory to divide until its first node registers.
   if (draft.nodes.size === 0 && draft.clusterVersion >= directVersionsSince) return;
   const staying = [...draft.nodes.values()].filter(
     (node) => node.state !== "GONE" && !node.drained,
   );
   const reserved = sumOfBytes(
-    [...draft.namespaces.values()].filter((one) => !following.includes(one)),
+    [...draft.namespaces.values()].filter((one) => !automatics.includes(one)),
   );
-  const rooms = budgetSites(draft).map((site) => {
+  const capacities = budgetSites(draft).map((site) => {
     const nodes = staying.filter((node) => isAt(site, node));
     const memory = nodes.reduce((sum, { memoryBytes }) => sum + memoryBytes, 0);
     return (memory * automaticFraction * 100) / (site.copies * (100 + fragmentationPct));
   });
-  const max = Math.min(...rooms);
+  const max = Math.min(...capacities);
   if (!Number.isFinite(max)) return;
   const isPool = draft.clusterVersion >= grantsSince;
   // Automatically sized namespaces get the memory that others cannot reserve, even from the margin
   // for uneven nodes.
   const retained = Math.min(
-    (isPool ? 1 : following.length) * automaticBytesMin,
+    (isPool ? 1 : automatics.length) * automaticBytesMin,
     max / automaticFraction - reserved,
   );
   const room = Math.max(max - reserved, retained);
-  const parts = following.reduce((sum, { config }) => sum + config.maxBytesPct, 0);
-  for (const namespace of following) {
+  const parts = automatics.reduce((sum, { config }) => sum + config.maxBytesPct, 0);
+  for (const namespace of automatics) {
     const part = namespace.config.maxBytesPct / (isPool ? 100 : Math.max(100, parts));
     const maxBytes = Math.max(mib, Math.floor((room * part) / mib) * mib);
     if (namespace.config.maxBytes === maxBytes) continue;
@@ -273,7 +273,7 @@ export function defaultBudget(basis: BudgetBasis, wanted: number): number | unde
   const current = basis.namespaces.get(defaultNamespaceName)?.config.maxBytes ?? 0;
   const others = totalBytes(basis) - current;
   const balances = budgetBalances(basis, others + wanted);
-  if (shortOf(balances) === undefined) return wanted;
+  if (findShortfall(balances) === undefined) return wanted;
   const fitting = balances.map(({ site, available }) =>
     Math.floor((available * 100) / (site.copies * (100 + fragmentationPct))),
   );

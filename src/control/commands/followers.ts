@@ -47,8 +47,8 @@ function refusalOf(
       return conflict(`${member.node} has a copy of shard ${shard.id} already`);
     }
   }
-  const twice = duplicateIn([...join, ...drop]);
-  return twice === undefined ? undefined : conflict(`${memberText(twice)} is named twice`);
+  const duplicate = duplicateIn([...join, ...drop]);
+  return duplicate === undefined ? undefined : conflict(`${memberText(duplicate)} is named twice`);
 }
 
 /**
@@ -67,8 +67,9 @@ export function withoutReplicas(draft: Draft, shard: Shard, dropped: readonly Me
   const regionOf = ({ node }: Member) => draft.nodes.get(node)?.region;
   const followers = [...followersOf(rest)];
   for (const member of dropped) {
-    const isNear = (one: Member) => regionOf(one) === regionOf(member);
-    const isCovered = replicasOf(rest).some(isNear) || followers.filter(isNear).length >= wanted;
+    const isSameRegion = (one: Member) => regionOf(one) === regionOf(member);
+    const isCovered =
+      replicasOf(rest).some(isSameRegion) || followers.filter(isSameRegion).length >= wanted;
     if (!isCovered && isActive(draft.nodes, member)) followers.push(member);
   }
   return withFollowers(rest, followers);

@@ -93,12 +93,12 @@ function successorOf(draft: Draft, shard: Shard, wanted: NodeId | undefined): Me
   );
 }
 
-type Beginning = Pick<HandOverRecord, "to" | "reason" | "chosen">;
+type HandOverStart = Pick<HandOverRecord, "to" | "reason" | "chosen">;
 
-function begin(draft: Draft, shard: Shard, how: Beginning): number {
+function begin(draft: Draft, shard: Shard, start: HandOverStart): number {
   const { id, epoch: basis } = shard;
   const phase = "releasing";
-  const pendingOp = draft.beginOperation({ kind: "hand-over", shard: id, basis, phase, ...how });
+  const pendingOp = draft.beginOperation({ kind: "hand-over", shard: id, basis, phase, ...start });
   draft.putShard({ ...shard, pendingOp });
   return pendingOp;
 }
@@ -170,8 +170,8 @@ export function applyTransfer(draft: Draft, command: Transfer): CommandResult {
       const backups = backupsAfter(shard, to);
       const isMoved = chosen === undefined && isMovedOnRequest(draft, shard, to);
       const choice = isMoved ? choiceOf(shard, to) : chosen;
-      const led = choice === undefined ? next : { ...next, chosen: choice };
-      draft.putShard(withoutMovedReplica(draft, { ...led, backups }));
+      const updated = choice === undefined ? next : { ...next, chosen: choice };
+      draft.putShard(withoutMovedReplica(draft, { ...updated, backups }));
       recordHandOver(draft, shard, { kind: "hand-over", to, reason });
       return undefined;
     });

@@ -35,7 +35,7 @@ import { hasEpochsLeft, installed } from "./shard-change.js";
 type Released = { readonly shard: Shard; readonly last: Sequence; readonly time: ShardTime };
 
 /** The initial state shared by all shards that one entry creates. */
-type Beginning = Omit<Merge, "parts" | "time" | "count"> & { readonly ordinal: number };
+type MergeBase = Omit<Merge, "parts" | "time" | "count"> & { readonly ordinal: number };
 
 /** Records the request; the result's value is the operation's id. */
 export function applyBeginMerge(draft: Draft, { at, reason }: BeginMerge): CommandResult {
@@ -119,7 +119,7 @@ export function applyMerge(draft: Draft, { items }: MergeShards): CommandResult 
 
 function join(draft: Draft, operation: MergeOperation, released: readonly Released[]): void {
   const { shard: id, other, reason } = operation;
-  const beginning = beginningOf(draft, released);
+  const beginning = mergeBaseOf(draft, released);
   for (const { shard } of released) draft.endHandOver(shard, "done");
   const [pair, last] = [released.slice(0, 2), released.slice(2)];
   putMerged(draft, { id, parts: pair }, beginning);
@@ -134,9 +134,9 @@ function join(draft: Draft, operation: MergeOperation, released: readonly Releas
   draft.record({ kind: "renumber", shards: [renumbered, other], reason: why });
 }
 
-function beginningOf({ inProgress, losses }: Draft, released: readonly Released[]): Beginning {
+function mergeBaseOf({ inProgress, losses }: Draft, released: readonly Released[]): MergeBase {
   const max = (of: (part: Released) => number): number => Math.max(...released.map(of));
-  const isSplit = losses.length >= limits.lossRowsMax;
+  const isTruncated = losses.length >= limits.lossRowsMax;
   const lossEpochs = losses.filter(({ clean }) => !clean).map(({ toEpoch }) => toEpoch);
   return {
     // The index of the entry that began the last pause was never used as an epoch.
@@ -145,7 +145,7 @@ function beginningOf({ inProgress, losses }: Draft, released: readonly Released[
     // ⚑ merged-above-all-parts
     ordinal: max(({ shard }) => shard.ordinal),
     lossEpochs: [...new Set(lossEpochs)],
-    lossesKnownAfter: (isSplit ? (losses[0]?.toEpoch ?? 0) : 0) as Epoch,
+    lossesKnownAfter: (isTruncated ? (losses[0]?.toEpoch ?? 0) : 0) as Epoch,
   };
 }
 
@@ -155,7 +155,7 @@ function beginningOf({ inProgress, losses }: Draft, released: readonly Released[
 function putMerged(
   draft: Draft,
   { id, parts }: { readonly id: ShardId; readonly parts: readonly Released[] },
-  { ordinal, ...beginning }: Beginning,
+  { ordinal, ...beginning }: MergeBase,
 ): void {
   const inOrder = parts.toSorted((a, b) => a.shard.slots.lo - b.shard.slots.lo);
   const [first, lower, upper] = [parts[0]?.shard, inOrder[0]?.shard, inOrder.at(-1)?.shard];

@@ -30,13 +30,13 @@ export function applyMoveMemory(draft: Draft, command: MoveMemory): CommandResul
     sizeRefusal(from, draft.namespaces) ??
     sizeRefusal(to, draft.namespaces);
   if (problem !== undefined) return refused(draft, "INVALID_ARGUMENT", problem);
-  for (const [namespace, more] of [
+  for (const [namespace, delta] of [
     [from, -bytes],
     [to, bytes],
   ] as const) {
     // A size relative to node memory adjusts automatically when the other size changes.
     if (namespace.config.maxBytesPct > 0) continue;
-    const config = { ...namespace.config, maxBytes: namespace.config.maxBytes + more };
+    const config = { ...namespace.config, maxBytes: namespace.config.maxBytes + delta };
     // A transfer between fixed sizes leaves the total reservation unchanged.
     const isReserved = from.config.maxBytesPct > 0;
     const short = isReserved && budgetRefusal(draft, { namespace: namespace.name, config });
@@ -68,8 +68,8 @@ export function sizeRefusal(
   namespaces: ReadonlyMap<string, NamespaceRecord>,
 ): string | undefined {
   if (config.maxBytesPct === 0) return undefined;
-  const following = [...namespaces.values()].filter((one) => one.config.maxBytesPct > 0);
-  if (following.length === 1 && config.maxBytesPct === 100) return undefined;
+  const automatics = [...namespaces.values()].filter((one) => one.config.maxBytesPct > 0);
+  if (automatics.length === 1 && config.maxBytesPct === 100) return undefined;
   return `${name} is sized as a percentage of memory; change its max_bytes_pct instead`;
 }
 

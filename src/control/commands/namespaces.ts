@@ -52,11 +52,11 @@ export function applyCreateNamespace(draft: Draft, command: CreateNamespace): Co
 /** Adds a namespace without validating it. */
 export function addNamespace(draft: Draft, name: string, config: NamespaceConfig): NamespaceId {
   const id = draft.nextNamespaceId();
-  const isObeyed = draft.clusterVersion >= 2 ? { hasReadMode: true } : {};
+  const readMode = draft.clusterVersion >= 2 ? { hasReadMode: true } : {};
   draft.putNamespace({
     ...newNamespace(draft.index, name, config),
     id,
-    ...isObeyed,
+    ...readMode,
     ...linking(draft, config),
   });
   draft.record({ kind: "namespace-create", to: name });
@@ -78,10 +78,10 @@ export function applySetNamespace(draft: Draft, command: SetNamespace): CommandR
     budgetRefusal(draft, { namespace: name, config }) ??
     oneSlotRefusal(draft, name, config, namespace.config);
   if (refusal !== undefined) return refused(draft, refusal.code, refusal.message);
-  const isObeyed = command.setsReadMode && draft.clusterVersion >= 2 ? { hasReadMode: true } : {};
+  const readMode = command.setsReadMode && draft.clusterVersion >= 2 ? { hasReadMode: true } : {};
   const isConfigSet = command.isConfigSet === true && draft.clusterVersion >= 5;
   const changed = withOverridesAfter(namespace, config, isConfigSet);
-  replaceConfig(draft, { ...changed, ...isObeyed }, config);
+  replaceConfig(draft, { ...changed, ...readMode }, config);
   return done(draft, namespace.id);
 }
 

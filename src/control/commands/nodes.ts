@@ -132,25 +132,25 @@ function inPlaceOf(
 ): Shard {
   const removed = withoutNode(shard, node);
   const { slots, primary, backups, inSync } = shard;
-  const isNamed = (member: Member | undefined): boolean => member?.node === node;
-  const isSettled = isNamed(primary) || backups.some(isNamed);
-  const wasReadReplica = followersOf(shard).some(isNamed);
+  const isOnNode = (member: Member | undefined): boolean => member?.node === node;
+  const isSettled = isOnNode(primary) || backups.some(isOnNode);
+  const wasReadReplica = followersOf(shard).some(isOnNode);
   const isSame = replica.lo === slots.lo && replica.hi === slots.hi;
   // The shard has since been assigned a cold start on this process, which exited before starting
   // it.
   // ⚑ sealed-before-a-cold-start
-  const isGivenUp = shard.beginning === "cold" && replica.last < firstSequence(shard.ordinal);
+  const isAbandoned = shard.beginning === "cold" && replica.last < firstSequence(shard.ordinal);
   // Likewise after a recovery: if promoted, the replica would silently lack the restored data.
   const isSuperseded = replica.last < (shard.restored?.start ?? 0);
-  if (!(isSettled || wasReadReplica) || !isSame || isGivenUp || isSuperseded) return removed;
+  if (!(isSettled || wasReadReplica) || !isSame || isAbandoned || isSuperseded) return removed;
   const next = { node, incarnation: index as Incarnation };
   if (wasReadReplica) return withFollowers(removed, [...followersOf(removed), next]);
   return {
     ...removed,
     backups: [...removed.backups, next],
-    inSync: inSync.some(isNamed) ? [...removed.inSync, next] : removed.inSync,
+    inSync: inSync.some(isOnNode) ? [...removed.inSync, next] : removed.inSync,
     // ⚑ sealed-alone
-    ...(isNamed(primary) && replica.alone ? { sealedAt: replica.last } : {}),
+    ...(isOnNode(primary) && replica.alone ? { sealedAt: replica.last } : {}),
   };
 }
 
@@ -203,14 +203,14 @@ function transitionRefusal(
   node: NodeRecord,
   to: SetNodeState["state"],
 ): Refusal | undefined {
-  const no = (message: string): Refusal => ({ code: "CONFLICT", message });
+  const reject = (message: string): Refusal => ({ code: "CONFLICT", message });
   if (node.state === "GONE")
-    return no(`${node.id} was removed; it can rejoin with an empty data directory`);
+    return reject(`${node.id} was removed; it can rejoin with an empty data directory`);
   if (to !== "GONE") {
-    return node.state === "FENCED" ? no(`${node.id} is fenced; unfence it first`) : undefined;
+    return node.state === "FENCED" ? reject(`${node.id} is fenced; unfence it first`) : undefined;
   }
   if (node.state === "FENCED") return undefined;
   const led = draft.shards.filter((shard) => shard.primary?.node === node.id).length;
-  if (led > 0) return no(`${node.id} is primary of ${led} shards; drain it first`);
+  if (led > 0) return reject(`${node.id} is primary of ${led} shards; drain it first`);
   return budgetRefusal(draft, { without: node.id });
 }

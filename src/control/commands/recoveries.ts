@@ -124,9 +124,9 @@ function restore(draft: Draft, shard: Shard, offer: Offer): void {
   const isChecked = draft.clusterVersion >= checkedRecoverySince;
   const isUnconfirmed = hasAll && isChecked && !isConfirmed(shard, offer);
   const isAllTaken = offer.isWhole && namespaces.length === recovery.namespaces.length;
-  const doubted = withGap(draft, reopened, isAllTaken ? offer.last : noSequence);
+  const gapped = withGap(draft, reopened, isAllTaken ? offer.last : noSequence);
   // ⚑ doubtful-recovery-leaves-a-gap
-  const recorded = hasAll && !isUnconfirmed ? reopened : doubted;
+  const recorded = hasAll && !isUnconfirmed ? reopened : gapped;
   draft.putShard(withLockWait(draft, withFollowers(recorded, followers)));
   // ⚑ lossy-recovery-is-recorded
   const durable = hasAll ? "exact" : "lossy";

@@ -125,8 +125,8 @@ export function placementRefusal(draft: Draft, before: Settings): Refusal | unde
 export function applyLeaveRegionsOut(draft: Draft, command: LeaveRegionsOut): CommandResult {
   const { settings } = draft;
   const { regions: leftOut, reason } = command;
-  const isPromised = settings.home !== "" && settings.survive === "region";
-  if (leftOut !== "" && !isPromised) {
+  const needsRegions = settings.home !== "" && settings.survive === "region";
+  if (leftOut !== "" && !needsRegions) {
     return refused(draft, "CONFLICT", "writes need no other region");
   }
   if (settings.leftOut === leftOut) return done(draft);

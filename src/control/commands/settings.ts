@@ -66,8 +66,8 @@ export function applyChangeSettings(draft: Draft, command: ChangeSettings): Comm
 /** Advances a change of the lease duration by one step, unless the settings changed meanwhile. */
 export function applyStepLease(draft: Draft, { expect }: StepLease): CommandResult {
   const { leaseMs, leaseWaitMs, leaseGoalMs } = draft.settings;
-  const isSeen = leaseMs === expect.leaseMs && leaseWaitMs === expect.leaseWaitMs;
-  if (!isSeen || leaseGoalMs !== expect.leaseGoalMs) {
+  const isUnchanged = leaseMs === expect.leaseMs && leaseWaitMs === expect.leaseWaitMs;
+  if (!isUnchanged || leaseGoalMs !== expect.leaseGoalMs) {
     const { code, message } = conflict("the lease was changed again meanwhile");
     return refused(draft, code, message);
   }

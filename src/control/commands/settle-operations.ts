@@ -61,7 +61,8 @@ function isTouched(draft: Draft, before: ControlState, { id, shard }: MoveRecord
 function settleMove(draft: Draft, move: MoveRecord): void {
   const shard = draft.shard(move.shard);
   const status =
-    shard && (move.what === "copy" ? replicaOf(draft, move, shard) : roleOf(draft, move, shard));
+    shard &&
+    (move.what === "copy" ? replicaStatus(draft, move, shard) : roleStatus(draft, move, shard));
   if (status === undefined || status.phase === move.phase) return;
   if (status.phase === "moving") {
     draft.putOperation({ ...move, phase: "moving" });
@@ -103,19 +104,19 @@ function cancelIfTargetDrained(draft: Draft, { id, to }: MoveRecord): void {
 }
 
 /** The status of a replica move; undefined if unchanged. */
-function replicaOf(draft: Draft, move: MoveRecord, shard: Shard): MoveStatus | undefined {
+function replicaStatus(draft: Draft, move: MoveRecord, shard: Shard): MoveStatus | undefined {
   const { from, to, phase } = move;
   const replicas = replicasOf(shard);
   const isHeld = hasMember(replicas, from);
-  if (!isCurrent(draft.nodes, to)) return gone(`${to.node} was restarted or has left`);
+  if (!isCurrent(draft.nodes, to)) return abort(`${to.node} was restarted or has left`);
   if (hasMember(replicas, to)) {
     if (!hasMember(shard.inSync, to)) return moving;
     // ⚑ move-ends-without-source
-    if (!isHeld || isCutOff(draft, shard, from)) return done;
-    return isNeeded(draft, shard) ? gone("no copy can be spared: every node has one") : moving;
+    if (!isHeld || isDefunct(draft, shard, from)) return done;
+    return isNeeded(draft, shard) ? abort("no copy can be spared: every node has one") : moving;
   }
-  if (phase === "moving") return gone(`the copy on ${to.node} was dropped`);
-  return isHeld ? undefined : gone(`${from.node} has no copy any more`);
+  if (phase === "moving") return abort(`the copy on ${to.node} was dropped`);
+  return isHeld ? undefined : abort(`${from.node} has no copy any more`);
 }
 
 /**
@@ -137,25 +138,25 @@ function isNeeded(draft: Draft, shard: Shard): boolean {
 }
 
 /** Whether a replica is unusable, and remains listed only to report a loss. */
-function isCutOff(draft: Draft, shard: Shard, member: Member): boolean {
+function isDefunct(draft: Draft, shard: Shard, member: Member): boolean {
   return !isEligible(draft.nodes, member) && !hasMember(shard.inSync, member);
 }
 
-function roleOf(draft: Draft, { from, to }: MoveRecord, shard: Shard): MoveStatus | undefined {
+function roleStatus(draft: Draft, { from, to }: MoveRecord, shard: Shard): MoveStatus | undefined {
   if (sameMember(shard.primary, to)) return done;
-  if (!sameMember(shard.primary, from)) return gone(`${from.node} is not the primary any more`);
+  if (!sameMember(shard.primary, from)) return abort(`${from.node} is not the primary any more`);
   const isSuccessor = isCurrent(draft.nodes, to) && hasMember(shard.inSync, to);
-  return isSuccessor ? moving : gone(`${to.node} is not in sync any more`);
+  return isSuccessor ? moving : abort(`${to.node} is not in sync any more`);
 }
 
-function gone(outcome: string): MoveStatus {
+function abort(outcome: string): MoveStatus {
   return { phase: "aborted", outcome };
 }
 
 function settleDrain(draft: Draft, drain: DrainRecord): void {
   const state = draft.nodes.get(drain.node)?.state;
   const holds = (shard: Shard) =>
-    replicasOf(shard).some((one) => one.node === drain.node && !isCutOff(draft, shard, one));
+    replicasOf(shard).some((one) => one.node === drain.node && !isDefunct(draft, shard, one));
   if (state === "ACTIVE") {
     const outcome = `${drain.node} was taken back`;
     for (const move of movesByShard(draft.inProgress).values()) {

@@ -60,8 +60,8 @@ function replicasRefusal(
       return conflict(`${member.node} has a copy of shard ${shard.id} already`);
     }
   }
-  const twice = duplicateIn([...join, ...drop]);
-  return twice === undefined ? undefined : conflict(`${memberText(twice)} is named twice`);
+  const duplicate = duplicateIn([...join, ...drop]);
+  return duplicate === undefined ? undefined : conflict(`${memberText(duplicate)} is named twice`);
 }
 
 /**
@@ -98,8 +98,8 @@ function inSyncRefusal(draft: Draft, shard: Shard, command: ChangeInSync): Refus
   }
   if (!isEligible(draft.nodes, by)) return conflict(`${memberText(by)} is fenced`);
   if (!hasMember(inSync, by)) return conflict("the in-sync set must hold the primary");
-  const twice = duplicateIn(inSync);
-  if (twice !== undefined) return conflict(`${memberText(twice)} is named twice`);
+  const duplicate = duplicateIn(inSync);
+  if (duplicate !== undefined) return conflict(`${memberText(duplicate)} is named twice`);
   const replicas = replicasOf(shard);
   for (const member of inSync) {
     if (!hasMember(replicas, member)) {

@@ -7,14 +7,14 @@ import type { ControlState, NodeRecord } from "../state/control-state.js";
 import { currentRecord, isEligible } from "../state/registry.js";
 
 /** The position that a member reported for its replica. */
-export type AnsweredPosition = {
+export type ReportedPosition = {
   readonly member: Member;
   readonly position: Sequence;
   /** Whether it is rewinding, or lacks evictable items. */
   readonly staged?: boolean;
 };
 
-export type SuccessorInput<P extends AnsweredPosition> = {
+export type SuccessorInput<P extends ReportedPosition> = {
   readonly nodes: ControlState["nodes"];
   readonly shard: Shard;
   /**
@@ -31,29 +31,29 @@ export type SuccessorInput<P extends AnsweredPosition> = {
  * than the failed primary's, fewest primaries, id. Returns undefined if no candidate responded; the
  * caller retries.
  */
-export function chooseSuccessor<P extends AnsweredPosition>(
+export function chooseSuccessor<P extends ReportedPosition>(
   request: SuccessorInput<P>,
 ): P | undefined {
   const { nodes, shard, positions, primaries } = request;
   const failed = shard.primary === undefined ? undefined : nodes.get(shard.primary.node);
-  const candidates = positions.flatMap((answer) => {
-    const { member } = answer;
+  const candidates = positions.flatMap((report) => {
+    const { member } = report;
     const node = currentRecord(nodes, member);
     if (node === undefined || !hasMember(shard.inSync, member)) return [];
     if (!isEligible(nodes, member)) return [];
-    return [{ answer, node }];
+    return [{ report, node }];
   });
   const inOrder = candidates.toSorted(
     (a, b) =>
       Number(a.node.state !== "ACTIVE") - Number(b.node.state !== "ACTIVE") ||
       // ⚑ longest-copy-follows
-      b.answer.position - a.answer.position ||
-      Number(a.answer.staged === true) - Number(b.answer.staged === true) ||
+      b.report.position - a.report.position ||
+      Number(a.report.staged === true) - Number(b.report.staged === true) ||
       Number(sharesZone(a.node, failed)) - Number(sharesZone(b.node, failed)) ||
       (primaries.get(a.node.id) ?? 0) - (primaries.get(b.node.id) ?? 0) ||
       (a.node.id < b.node.id ? -1 : 1),
   );
-  return inOrder[0]?.answer;
+  return inOrder[0]?.report;
 }
 
 /** Counts the primaries on each node, omitting nodes that have none. */

@@ -78,13 +78,13 @@ export class ColdStarts {
     this.#record(orphaned, cluster, evidence.quiet);
     if (orphaned.length === 0 || this.#isSettling(cluster)) return [];
     const due = orphaned.filter((shard) => this.#isDue(shard, cluster, evidence));
-    const followed = due.filter((shard) => this.#isPromotable(shard, cluster));
+    const promotable = due.filter((shard) => this.#isPromotable(shard, cluster));
     this.#begin(
-      due.filter((shard) => !followed.includes(shard)),
+      due.filter((shard) => !promotable.includes(shard)),
       cluster,
       proposals,
     );
-    return followed;
+    return promotable;
   }
 
   #begin(due: readonly Shard[], cluster: LeaderView, proposals: ProposalTracker): void {
@@ -112,9 +112,9 @@ export class ColdStarts {
       if (!present.has(shard)) this.#inUnreachableRegions.delete(shard);
     // A new leader has received no heartbeats yet, which does not make a region unreachable.
     if (!quiet && orphaned.length > 0 && cluster.state.settings.home !== "") {
-      const silent = unreachableRegions(cluster);
+      const unreachable = unreachableRegions(cluster);
       for (const shard of orphaned) {
-        if (isInUnreachableRegions(silent, shard, cluster))
+        if (isInUnreachableRegions(unreachable, shard, cluster))
           this.#inUnreachableRegions.add(shard.id);
       }
     }
@@ -184,9 +184,9 @@ export class ColdStarts {
     const { givenUp, onHomeLost } = state.settings;
     if (givenUp === "" && onHomeLost !== "stale") return false;
     // A returned node's journal is more complete than any read replica.
-    const isBack = ({ node, storeId }: RecoveryMember): boolean =>
+    const hasReturned = ({ node, storeId }: RecoveryMember): boolean =>
       roster.live.some(({ record }) => record.id === node && record.storeId === storeId);
-    if (shard.recoverySet?.some(isBack) && state.settings.journal !== "off") return false;
+    if (shard.recoverySet?.some(hasReturned) && state.settings.journal !== "off") return false;
     if (!followersOf(shard).some((member) => roster.isLive(member))) return false;
     const since = this.#promotableSince.get(shard.id) ?? time.now;
     this.#promotableSince.set(shard.id, since);

@@ -224,10 +224,10 @@ export class Coordinator {
   }
 
   /** Begins a round if a heartbeat waits for one, or the last proof of leadership is old. */
-  #beginRound(leadership: Leadership, now: Instant, isWelcome = false): void {
+  #beginRound(leadership: Leadership, now: Instant, isRequested = false): void {
     const { heartbeatMs } = this.#state.settings;
     const isWanted = leadership.grantor.roundWanted || this.#rounds.isStale(now, heartbeatMs);
-    if (!(isWanted || isWelcome) || !this.#rounds.mayBegin(now, heartbeatMs)) return;
+    if (!(isWanted || isRequested) || !this.#rounds.mayBegin(now, heartbeatMs)) return;
     // ⚑ grant-needs-quorum
     leadership.grantor.roundBegun(this.#rounds.begin(now));
   }

@@ -62,7 +62,7 @@ export class Detector {
     this.#lastContactAt.set(memberText(member), this.#counted + this.#unproved);
   }
 
-  knows(member: Member): boolean {
+  isTracking(member: Member): boolean {
     return this.#lastContactAt.has(memberText(member));
   }
 

@@ -15,7 +15,7 @@ export type Divergence = {
 };
 
 /** States kept for comparison: heartbeats lag by a few batches at most. */
-const rememberedMax = 64;
+const retainedMax = 64;
 
 /** The leader's own recent states. */
 export class StateHashes {
@@ -28,7 +28,7 @@ export class StateHashes {
 
   applied(state: ControlState): void {
     this.#states.set(state.appliedIndex, { state, hash: undefined });
-    if (this.#states.size <= rememberedMax) return;
+    if (this.#states.size <= retainedMax) return;
     for (const oldest of this.#states.keys()) {
       this.#states.delete(oldest);
       return;

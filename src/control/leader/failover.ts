@@ -67,15 +67,15 @@ export class Failovers {
     const needs = cluster.state.shards.filter(
       (shard) => !proposals.isShardBusy(shard.id) && needsPrimary(shard, cluster, suspects),
     );
-    const questions = requestsOf(needs, cluster);
+    const requests = requestsOf(needs, cluster);
     if (this.#positions.shards !== undefined) {
       const isMultiRegion = cluster.state.settings.home !== "";
       if (!this.#positions.isOver(cluster.time, isMultiRegion)) return [];
-      this.#decide({ suspects, questions }, cluster, proposals);
+      this.#decide({ suspects, requests }, cluster, proposals);
     } else {
-      this.#fenceWithoutSuccessor({ suspects, questions }, proposals);
+      this.#fenceWithoutSuccessor({ suspects, requests }, proposals);
     }
-    const open = questions.filter(({ shard }) => !proposals.isShardBusy(shard.id));
+    const open = requests.filter(({ shard }) => !proposals.isShardBusy(shard.id));
     return open.length === 0 ? [] : this.#positions.begin(open, cluster.time.now);
   }
 
@@ -98,7 +98,7 @@ export class Failovers {
     const { nodes, shards } = cluster.state;
     const primaries = primaryCounts(shards);
     const items = new Map<string, FailoverItem[]>();
-    for (const { shard, candidates } of plan.questions) {
+    for (const { shard, candidates } of plan.requests) {
       const positions = (reports.get(shard.id) ?? []).filter(
         ({ member, epoch }) =>
           epoch === shard.epoch && candidates.some((candidate) => sameMember(candidate, member)),
@@ -107,8 +107,8 @@ export class Failovers {
       if (chosen === undefined) continue;
       // A replica that is still loading its checkpoint may have more records.
       // ⚑ sealed-tail-is-awaited
-      const isShort = chosen.position < (shard.sealedAt ?? 0);
-      if (isShort && positions.length < candidates.length) {
+      const isBehind = chosen.position < (shard.sealedAt ?? 0);
+      if (isBehind && positions.length < candidates.length) {
         this.#positions.waitLonger();
         continue;
       }
@@ -150,9 +150,9 @@ export class Failovers {
     const name = memberText(member);
     if (items.length === 0 && hasSuccessor(suspect, plan)) {
       // Unresponsive candidates may still be alive, so query them again.
-      const silent = (this.#unansweredRounds.get(name) ?? 0) + 1;
-      this.#unansweredRounds.set(name, silent);
-      if (silent < unansweredRoundsMax) return;
+      const rounds = (this.#unansweredRounds.get(name) ?? 0) + 1;
+      this.#unansweredRounds.set(name, rounds);
+      if (rounds < unansweredRoundsMax) return;
     }
     this.#unansweredRounds.delete(name);
     proposeFailover(member, items, suspect.reason, proposals);
@@ -161,12 +161,12 @@ export class Failovers {
 
 type FailoverPlan = {
   readonly suspects: readonly Suspect[];
-  readonly questions: readonly PositionRequest[];
+  readonly requests: readonly PositionRequest[];
 };
 
 /** Whether some shard of the suspect has a candidate that could be queried. */
-function hasSuccessor({ view }: Suspect, { questions }: FailoverPlan): boolean {
-  return questions.some(({ shard }) => sameMember(shard.primary, view.member));
+function hasSuccessor({ view }: Suspect, { requests }: FailoverPlan): boolean {
+  return requests.some(({ shard }) => sameMember(shard.primary, view.member));
 }
 
 function proposeFailover(
@@ -228,7 +228,7 @@ export function orphanedShards(cluster: LeaderView, proposals: ProposalTracker):
     if (proposals.isShardBusy(shard.id)) return false;
     if (shard.epoch === 0) return true;
     const primary = cluster.roster.current(shard.primary);
-    const cutOff = primary === undefined || primary.record.state === "FENCED";
-    return cutOff && primary?.returned !== true && candidatesOf(shard, cluster).length === 0;
+    const isDown = primary === undefined || primary.record.state === "FENCED";
+    return isDown && primary?.returned !== true && candidatesOf(shard, cluster).length === 0;
   });
 }

@@ -33,7 +33,7 @@ export class IndirectProbe {
   /** Whether the last round is complete, so that the next one can begin. */
   isOver({ state, time }: LeaderView): boolean {
     if (state.clusterVersion < version) return false;
-    return time.hasPassed(after(this.#requestedAt, everyMs(state.settings.leaseMs)));
+    return time.hasPassed(after(this.#requestedAt, intervalOf(state.settings.leaseMs)));
   }
 
   /** Begins a round: asks these nodes which peers they can reach. */
@@ -53,7 +53,7 @@ export class IndirectProbe {
       term: this.#term,
       round: this.#round,
       // The responses must arrive before the next round.
-      withinMs: Math.floor(everyMs(state.settings.leaseMs) / 2),
+      withinMs: Math.floor(intervalOf(state.settings.leaseMs) / 2),
       nodes,
     };
     return requested.map(({ record }) => ({ to: record.id, message }));
@@ -99,6 +99,6 @@ export class IndirectProbe {
 }
 
 /** Short enough that two rounds and a leadership transfer fit within one lease. */
-function everyMs(leaseMs: Duration): Duration {
+function intervalOf(leaseMs: Duration): Duration {
   return leaseMs / 4;
 }

@@ -23,11 +23,11 @@ const roundsMin = 2;
 /** A voter's connectivity, compared lexicographically. */
 type Reach = readonly [shards: number, homeNodes: number, isHome: number];
 
-type Better = { readonly node: NodeId; readonly since: Instant; rounds: number };
+type Candidate = { readonly node: NodeId; readonly since: Instant; rounds: number };
 
 /** Chooses the preferred leader during one leader term. */
 export class LeaderChoice {
-  #better: Better | undefined;
+  #candidate: Candidate | undefined;
   #triedAt: Instant = longAgo;
 
   /** Whether another voter may be a better leader although every shard is served. */
@@ -60,18 +60,18 @@ export class LeaderChoice {
       })
       .sort((a, b) => compare(b.reach, a.reach));
     if (own === undefined || best === undefined || compare(best.reach, own) <= 0) {
-      this.#better = undefined;
+      this.#candidate = undefined;
       return undefined;
     }
     const { node } = best;
-    if (this.#better?.node !== node) this.#better = { node, since: time.now, rounds: 0 };
-    this.#better.rounds++;
-    const { rounds, since } = this.#better;
+    if (this.#candidate?.node !== node) this.#candidate = { node, since: time.now, rounds: 0 };
+    this.#candidate.rounds++;
+    const { rounds, since } = this.#candidate;
     // The leader cannot reach part of the cluster, so the transfer must not wait.
     const isUrgent = best.reach[0] > own[0] || best.reach[1] > own[1];
-    const isSure = isUrgent ? rounds >= roundsMin : time.hasPassed(after(since, cooldownMs));
+    const isStable = isUrgent ? rounds >= roundsMin : time.hasPassed(after(since, cooldownMs));
     // ⚑ lead-where-copies-are
-    if (!isSure || !time.hasPassed(after(this.#triedAt, pauseMs))) return undefined;
+    if (!isStable || !time.hasPassed(after(this.#triedAt, pauseMs))) return undefined;
     this.#triedAt = time.now;
     return node;
   }
@@ -84,9 +84,9 @@ function reach(
   { state, roster }: LeaderView,
   probe: IndirectProbe,
 ): Reach | undefined {
-  const heard = probe.by(member);
-  if (heard === undefined) return undefined;
-  const reaches = (one: Member): boolean => heard.has(memberText(one));
+  const reachable = probe.by(member);
+  if (reachable === undefined) return undefined;
+  const reaches = (one: Member): boolean => reachable.has(memberText(one));
   const majority = Math.floor(voters.length / 2) + 1;
   if (voters.filter((one) => reaches(one.member)).length < majority) return undefined;
   const { home } = state.settings;

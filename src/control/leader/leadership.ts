@@ -206,8 +206,8 @@ export class Leadership {
     messages.push(...this.#sendProbes(cluster, proposals));
     const absent = this.#absences.at(cluster);
     const { awaited } = absent;
-    const followed = this.#coldStarts.plan(cluster, proposals, { quiet, probe, awaited });
-    messages.push(...this.#promotions.plan(followed, cluster, proposals));
+    const promotable = this.#coldStarts.plan(cluster, proposals, { quiet, probe, awaited });
+    messages.push(...this.#promotions.plan(promotable, cluster, proposals));
     this.#nodes.plan(cluster, proposals);
     messages.push(...this.#handOvers.plan(cluster, proposals));
     this.#merging.plan(cluster, proposals);
@@ -267,7 +267,7 @@ export class Leadership {
   #watch(state: ControlState): void {
     for (const { id, incarnation } of state.nodes.values()) {
       const member = { node: id, incarnation };
-      if (!this.detector.knows(member)) this.detector.recordContact(member);
+      if (!this.detector.isTracking(member)) this.detector.recordContact(member);
     }
   }
 

@@ -38,12 +38,12 @@ export class NodeStates {
   onHeartbeat(heartbeat: Heartbeat, now: Instant): void {
     if (heartbeat.gaveUpThrough === 0) return;
     const name = memberText(heartbeat);
-    const given = this.#relinquished.get(name) ?? { through: 0, times: [] };
-    if (heartbeat.gaveUpThrough > given.through) {
-      given.through = heartbeat.gaveUpThrough;
-      given.times.push(now);
+    const entry = this.#relinquished.get(name) ?? { through: 0, times: [] };
+    if (heartbeat.gaveUpThrough > entry.through) {
+      entry.through = heartbeat.gaveUpThrough;
+      entry.times.push(now);
     }
-    this.#relinquished.set(name, given);
+    this.#relinquished.set(name, entry);
   }
 
   /** Records the nodes that the applied batch unfenced. */
@@ -114,10 +114,10 @@ export class NodeStates {
   }
 
   #relinquishedTwice(member: Member, time: PlanTime): boolean {
-    const given = this.#relinquished.get(memberText(member));
-    if (given === undefined) return false;
-    given.times = given.times.filter((at) => !time.hasPassed(after(at, flapWindowMs)));
-    return given.times.length >= 2;
+    const entry = this.#relinquished.get(memberText(member));
+    if (entry === undefined) return false;
+    entry.times = entry.times.filter((at) => !time.hasPassed(after(at, flapWindowMs)));
+    return entry.times.length >= 2;
   }
 
   /**

@@ -91,16 +91,16 @@ function viewOf(
 ): RosterEntry {
   const member = { node: record.id, incarnation: record.incarnation };
   const heartbeat = grantor.heartbeatOf(member);
-  const silent = detector.sinceContact(member) >= leaseMs;
-  const onHeartbeat = heartbeat !== undefined && !silent;
+  const isTimedOut = detector.sinceContact(member) >= leaseMs;
+  const isResponsive = heartbeat !== undefined && !isTimedOut;
   const inService = record.state === "ACTIVE" || record.state === "DRAINING";
   return {
     record,
     member,
     heartbeat,
-    live: inService && onHeartbeat && !grantor.isFrozen(member),
-    returned: record.state === "FENCED" && onHeartbeat,
-    missing: inService && silent,
+    live: inService && isResponsive && !grantor.isFrozen(member),
+    returned: record.state === "FENCED" && isResponsive,
+    missing: inService && isTimedOut,
     gaveUp: grantor.gaveUp(member),
   };
 }

@@ -50,8 +50,8 @@ export class LeaseGrantor {
     const name = memberText(member);
     const record = this.#records.get(name);
     if (record === undefined) {
-      const nothing = { confirmedSeq: 0, unackedSeq: 0, fencedAt: 0, leaseEnd: longAgo };
-      this.#records.set(name, { member, heartbeat, ...nothing });
+      const initial = { confirmedSeq: 0, unackedSeq: 0, fencedAt: 0, leaseEnd: longAgo };
+      this.#records.set(name, { member, heartbeat, ...initial });
     } else {
       if (heartbeat.heartbeatSeq <= record.heartbeat.heartbeatSeq) return false;
       record.heartbeat = heartbeat;

@@ -45,7 +45,7 @@ export class LeaseHolder {
   #grants: Grant[] = [];
   #lastSeq = 0;
   #gaveUpThrough = 0;
-  #heardSeq = 0;
+  #confirmedSeq = 0;
   /** Whether the lease was relinquished, and no later heartbeat was confirmed. */
   #withoutLease = false;
   #nextAt: Instant = longAgo;
@@ -90,7 +90,7 @@ export class LeaseHolder {
   }): Heartbeat {
     this.#evaluateLag(input.lagMs);
     this.#lastSeq++;
-    this.#remember(this.#lastSeq, { at: input.now, wall: input.wall });
+    this.#recordSent(this.#lastSeq, { at: input.now, wall: input.wall });
     this.#nextAt = (input.now + this.#settings.heartbeatMs) as Instant;
     return {
       kind: "heartbeat",
@@ -98,7 +98,7 @@ export class LeaseHolder {
       incarnation: this.#self.incarnation,
       heartbeatSeq: this.#lastSeq,
       gaveUpThrough: this.gaveUpThrough,
-      heardSeq: this.#heardSeq,
+      heardSeq: this.#confirmedSeq,
       ...input.content,
     };
   }
@@ -106,7 +106,7 @@ export class LeaseHolder {
   /** Repeated, reordered and foreign confirmations do no harm. */
   confirm(confirmation: Confirmation, now: Instant, wall: number): ConfirmOutcome {
     if (confirmation.incarnation !== this.#self.incarnation) return "foreign";
-    this.#heardSeq = Math.max(this.#heardSeq, confirmation.heartbeatSeq);
+    this.#confirmedSeq = Math.max(this.#confirmedSeq, confirmation.heartbeatSeq);
     if (confirmation.heartbeatSeq <= this.#gaveUpThrough) return "gave-up";
     const sent = this.#sent.get(confirmation.heartbeatSeq);
     if (sent === undefined) return "unknown";
@@ -168,7 +168,7 @@ export class LeaseHolder {
     this.#renewed = false;
   }
 
-  #remember(seq: number, sent: Sent): void {
+  #recordSent(seq: number, sent: Sent): void {
     this.#sent.set(seq, sent);
     if (this.#sent.size <= sentMax) return;
     for (const oldest of this.#sent.keys()) {

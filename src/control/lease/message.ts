@@ -14,7 +14,7 @@ import {
   union,
   type ValueOf,
 } from "../../base/shape.js";
-import { type ClusterVersion, spokenVersions } from "../../model/cluster-version.js";
+import { type ClusterVersion, supportedVersions } from "../../model/cluster-version.js";
 import {
   type ConfigVersion,
   type Epoch,
@@ -242,7 +242,7 @@ const format = new VersionedFormat("a lease message", 2, leaseMessage);
 /** @param version the locally applied cluster version */
 export function encodeLeaseMessage(
   message: LeaseMessage,
-  version: ClusterVersion = spokenVersions.oldest,
+  version: ClusterVersion = supportedVersions.oldest,
 ): Uint8Array {
   return format.encode(message, version);
 }

@@ -48,13 +48,13 @@ export class Slowness {
    * The lease duration that the leader should switch to; undefined if the current one is suitable.
    */
   wanted(settings: Settings, now: Instant): WantedLease | undefined {
-    const { leaseMs: present, leaseGoalMs, leaseUsualMs: normal = present } = settings;
+    const { leaseMs: current, leaseGoalMs, leaseUsualMs: normal = current } = settings;
     if (leaseGoalMs !== undefined) return undefined;
     const needed = this.#leaseFor(normal, now, recentMs);
-    if (needed > present) return { leaseMs: needed, leaseUsualMs: normal };
+    if (needed > current) return { leaseMs: needed, leaseUsualMs: normal };
     const isWatched = now >= after(this.#since, cooldownMs);
-    const enough = isWatched ? this.#leaseFor(normal, now, cooldownMs) : present;
-    if (enough >= present) return undefined;
+    const enough = isWatched ? this.#leaseFor(normal, now, cooldownMs) : current;
+    if (enough >= current) return undefined;
     return { leaseMs: enough, leaseUsualMs: enough === normal ? undefined : normal };
   }
 

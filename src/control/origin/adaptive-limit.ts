@@ -33,16 +33,16 @@ export class AdaptiveLimit {
    * @param bounds.ceiling the upper bound of the limit
    */
   succeeded(tookMs: Duration, running: number, { granted, ceiling }: Bounds): void {
-    const present = Math.max(1, Math.min(this.#limit, granted));
+    const current = Math.max(1, Math.min(this.#limit, granted));
     this.#loads = Math.min(this.#loads + 1, baselineLoads);
     this.#baselineMs += (tookMs - this.#baselineMs) / this.#loads;
     // After an overload, the inflated baseline must decay quickly.
     if (this.#baselineMs > 2 * tookMs) this.#baselineMs *= 0.95;
     const gradient = Math.min(1, (tolerance * this.#baselineMs) / Math.max(tookMs, 0.001));
     // A limit that is never reached gives no evidence for raising it.
-    if (gradient === 1 && running < present / 2) return;
-    const next = present * Math.max(minGradient, gradient) + Math.sqrt(present);
-    const limit = present + (next - present) * smoothing;
+    if (gradient === 1 && running < current / 2) return;
+    const next = current * Math.max(minGradient, gradient) + Math.sqrt(current);
+    const limit = current + (next - current) * smoothing;
     this.#limit = Math.max(1, Math.min(ceiling, limit));
   }
 

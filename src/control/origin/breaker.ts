@@ -22,7 +22,7 @@ export class Breaker {
   readonly #random: Random;
   #since: Instant = longAgo;
   #last = noCounts();
-  #present = noCounts();
+  #current = noCounts();
   /** The end of the current backoff; undefined while the origin is healthy. */
   #backoffUntil: Instant | undefined;
   /** The trial loads that may still start before the next backoff. */
@@ -54,12 +54,12 @@ export class Breaker {
 
   succeeded(now: Instant): void {
     this.#rotateWindow(now);
-    this.#present.succeeded++;
+    this.#current.succeeded++;
     if (this.#backoffUntil === undefined || ++this.#successes < successesMin) return;
     this.#backoffUntil = undefined;
     this.#trialsLeft = 0;
     this.#last = noCounts();
-    this.#present = noCounts();
+    this.#current = noCounts();
   }
 
   /**
@@ -72,18 +72,18 @@ export class Breaker {
     now: Instant,
   ): void {
     this.#rotateWindow(now);
-    const { failedKeys } = this.#present;
-    this.#present.failed++;
+    const { failedKeys } = this.#current;
+    this.#current.failed++;
     if (failedKeys.size < failedKeysMin) failedKeys.add(address);
     if (this.#backoffUntil !== undefined) {
       this.#successes = 0;
       return;
     }
-    const worked = this.#last.succeeded + this.#present.succeeded;
-    const failed = this.#last.failed + this.#present.failed;
+    const succeeded = this.#last.succeeded + this.#current.succeeded;
+    const failed = this.#last.failed + this.#current.failed;
     const keys = new Set([...this.#last.failedKeys, ...failedKeys]).size;
     if (pct === 0 || failed < failuresMin || keys < failedKeysMin) return;
-    if (failed * 100 >= pct * (worked + failed)) this.#open(restMs, now);
+    if (failed * 100 >= pct * (succeeded + failed)) this.#open(restMs, now);
   }
 
   #open(backoffMs: Duration, now: Instant): void {
@@ -94,8 +94,8 @@ export class Breaker {
   #rotateWindow(now: Instant): void {
     if (now < after(this.#since, windowMs)) return;
     const isNext = now < after(this.#since, 2 * windowMs);
-    this.#last = isNext ? this.#present : noCounts();
-    this.#present = noCounts();
+    this.#last = isNext ? this.#current : noCounts();
+    this.#current = noCounts();
     this.#since = now;
   }
 }

@@ -101,7 +101,7 @@ export class Origin {
   mayLoad(address: KeyAddress, now: Instant): boolean {
     if (this.#admitted.has(address)) return true;
     if (this.#failedKeys.backoffUntil(address) > now) return false;
-    return this.#queue.size === 0 && this.#hasRoom(now);
+    return this.#queue.size === 0 && this.#hasCapacity(now);
   }
 
   /** Records the start of a load. `until` is its latest expected end. */
@@ -121,14 +121,14 @@ export class Origin {
   }
 
   /** Records the end of a load and frees its permit. Returns false if the load is unknown. */
-  end(load: string, how: LoadEnd, now: Instant): boolean {
+  end(load: string, outcome: LoadEnd, now: Instant): boolean {
     const ended = this.#loads.get(load);
     if (ended === undefined) return false;
     const { address, startedAt } = ended;
     const running = this.#loads.size;
     this.#loads.delete(load);
     const { originBreakerPct: pct, originRestMs: backoffMs, originAdaptive } = this.#config;
-    if (how === "worked") {
+    if (outcome === "worked") {
       const tookMs = now - startedAt;
       this.#failedKeys.succeeded(address);
       this.#breaker.succeeded(now);
@@ -136,7 +136,7 @@ export class Origin {
       if (originAdaptive) this.#adaptive.succeeded(tookMs, running, bounds);
       this.#measured = Math.min(this.#measured + 1, averagedLoads);
       this.#loadMs += (tookMs - this.#loadMs) / this.#measured;
-    } else if (how === "failed") {
+    } else if (outcome === "failed") {
       this.#failedKeys.failed(address, backoffMs, now);
       this.#breaker.failed(address, { pct, restMs: backoffMs }, now);
       if (originAdaptive) this.#adaptive.failed(this.#granted);
@@ -166,7 +166,7 @@ export class Origin {
   admit(now: Instant): Iterable<KeyAddress> {
     this.#admitted.clear();
     for (const address of this.#queue) {
-      if (!this.#hasRoom(now)) break;
+      if (!this.#hasCapacity(now)) break;
       this.#queue.delete(address);
       if (this.#failedKeys.backoffUntil(address) > now) this.#backingOff.add(address);
       else this.#admitted.add(address);
@@ -188,7 +188,7 @@ export class Origin {
     return Math.max(1, permitsOf(this.#config));
   }
 
-  #hasRoom(now: Instant): boolean {
+  #hasCapacity(now: Instant): boolean {
     const admitted = this.#admitted.size;
     const { originConcurrency, originRate, originRestMs } = this.#config;
     const max = Math.min(this.#granted, this.#adaptive.limit);

@@ -20,7 +20,7 @@ type OriginState = {
   reported: Origin["report"];
 };
 
-const nothing: LostPermits = { permits: 0, until: longAgo };
+const noneLost: LostPermits = { permits: 0, until: longAgo };
 
 const noKeys: readonly KeyAddress[] = [];
 
@@ -60,7 +60,7 @@ export class Origins {
         continue;
       }
       const origin = new Origin(config, this.#random);
-      this.#states.set(id, { origin, lost: nothing, reported: origin.report });
+      this.#states.set(id, { origin, lost: noneLost, reported: origin.report });
     }
     for (const id of gone) this.#states.delete(id);
   }
@@ -71,10 +71,10 @@ export class Origins {
       const { lost, origin } = entry;
       entry.reported = origin.report;
       const isOver = lost.until <= now || lost.permits === 0;
-      const late = isOver
+      const lostFields = isOver
         ? { lost: 0, lostMs: 0 }
         : { lost: lost.permits, lostMs: Math.ceil(lost.until - now) };
-      return { namespace, ...entry.reported, ...late };
+      return { namespace, ...entry.reported, ...lostFields };
     });
   }
 

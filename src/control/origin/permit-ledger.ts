@@ -75,7 +75,7 @@ export class PermitLedger {
     allocation.knownLost =
       allocation.sent.findLast(({ seq }) => seq <= heardSeq)?.lost ?? allocation.knownLost;
     allocation.sent = allocation.sent.filter(({ seq }) => seq >= heardSeq);
-    this.#weigh(allocation);
+    this.#updateHeld(allocation);
     // Require a majority, which intersects that of every later leader.
     if (this.#allocations.size * 2 <= nodes) return;
     const min = Math.min(...[...this.#allocations.values()].map(({ knownLost }) => knownLost));
@@ -101,10 +101,10 @@ export class PermitLedger {
     const allocation = this.#allocations.get(member);
     if (allocation === undefined) return undefined;
     const lost = this.#lostAt(now);
-    const room = this.#room(lost.permits);
+    const capacity = this.#capacity(lost.permits);
     // ⚑ lent-permits-are-gone
-    const free = room - (this.#held - allocation.held);
-    const permits = Math.max(0, Math.min(this.#shareOf(member, room, now), free));
+    const free = capacity - (this.#held - allocation.held);
+    const permits = Math.max(0, Math.min(this.#shareOf(member, capacity, now), free));
     allocation.sent.push({ seq, permits, lost: lost.permits });
     const [oldest, next] = allocation.sent;
     if (allocation.sent.length > sentMax && oldest !== undefined && next !== undefined) {
@@ -112,7 +112,7 @@ export class PermitLedger {
       const min = Math.min(oldest.lost, next.lost);
       allocation.sent.splice(0, 2, { seq: next.seq, permits: max, lost: min });
     }
-    this.#weigh(allocation);
+    this.#updateHeld(allocation);
     return { permits, lost };
   }
 
@@ -135,7 +135,7 @@ export class PermitLedger {
    * budget. A lost permit is replaced only once a majority has recorded it; otherwise a later
    * leader could replace it again.
    */
-  #room(lost: number): number {
+  #capacity(lost: number): number {
     const { total } = this;
     this.#lostRecorded = Math.min(this.#lostRecorded, lost);
     // ⚑ lost-loads-are-known
@@ -166,19 +166,19 @@ export class PermitLedger {
     return { permits, until };
   }
 
-  #weigh(allocation: Allocation): void {
+  #updateHeld(allocation: Allocation): void {
     const held = Math.max(allocation.report.held, ...allocation.sent.map(({ permits }) => permits));
     this.#held += held - allocation.held;
     allocation.held = held;
   }
 
-  #shareOf(member: string, room: number, now: Instant): number {
+  #shareOf(member: string, capacity: number, now: Instant): number {
     // Many heartbeats are confirmed at the same time.
-    if (now !== this.#sharedAt || !this.#shares.has(member)) this.#share(room, now);
+    if (now !== this.#sharedAt || !this.#shares.has(member)) this.#share(capacity, now);
     return this.#shares.get(member) ?? 0;
   }
 
-  #share(room: number, now: Instant): void {
+  #share(capacity: number, now: Instant): void {
     const turn = Math.floor(now / rotationMs);
     const entries = [...this.#allocations].sort(([a], [b]) => (a < b ? -1 : 1));
     // A process keeps its permit for the current rotation. The rest are ranked by longest wait.
@@ -190,7 +190,7 @@ export class PermitLedger {
       return one === other ? a - b : one - other;
     });
     const wanted = entries.map(([, { report }]) => report.wanted);
-    const { shares, favoured } = fairShares(room, wanted, order);
+    const { shares, favoured } = fairShares(capacity, wanted, order);
     // ⚑ permits-take-turns
     for (const at of favoured) this.#favour(entries[at]?.[1], turn);
     this.#sharedAt = now;

@@ -28,21 +28,24 @@ export function fairShares(
   order: readonly number[],
 ): Shares {
   const shares = wanted.map(() => 0);
-  let left = total;
-  let requesters = order.filter((at) => (wanted[at] ?? 0) > 0);
-  while (requesters.length > 0 && left >= requesters.length) {
-    const each = Math.floor(left / requesters.length);
-    for (const at of requesters) {
-      const more = Math.min(each, (wanted[at] ?? 0) - (shares[at] ?? 0));
-      shares[at] = (shares[at] ?? 0) + more;
-      left -= more;
+  let remaining = total;
+  let requesters = order.filter((index) => (wanted[index] ?? 0) > 0);
+  while (requesters.length > 0 && remaining >= requesters.length) {
+    const perNode = Math.floor(remaining / requesters.length);
+    for (const index of requesters) {
+      const granted = Math.min(perNode, (wanted[index] ?? 0) - (shares[index] ?? 0));
+      shares[index] = (shares[index] ?? 0) + granted;
+      remaining -= granted;
     }
-    requesters = requesters.filter((at) => (shares[at] ?? 0) < (wanted[at] ?? 0));
+    requesters = requesters.filter((index) => (shares[index] ?? 0) < (wanted[index] ?? 0));
   }
-  const favoured = requesters.slice(0, left);
-  for (const at of favoured) shares[at] = (shares[at] ?? 0) + 1;
-  left -= favoured.length;
-  const each = Math.floor(left / shares.length);
-  const odd = left - each * shares.length;
-  return { shares: shares.map((share, at) => share + each + (at < odd ? 1 : 0)), favoured };
+  const favoured = requesters.slice(0, remaining);
+  for (const index of favoured) shares[index] = (shares[index] ?? 0) + 1;
+  remaining -= favoured.length;
+  const perNode = Math.floor(remaining / shares.length);
+  const remainder = remaining - perNode * shares.length;
+  return {
+    shares: shares.map((share, index) => share + perNode + (index < remainder ? 1 : 0)),
+    favoured,
+  };
 }

@@ -8,14 +8,14 @@ import type { ControlState, NamespaceRecord } from "./control-state.js";
 type Namespaces = Pick<ControlState, "namespaces">;
 
 /** Cached, since every entry and shard needs this and there may be thousands of namespaces. */
-const known = new WeakMap<ControlState["namespaces"], readonly NamespaceRecord[]>();
+const cache = new WeakMap<ControlState["namespaces"], readonly NamespaceRecord[]>();
 
 /** Returns the durable namespaces, ordered by id. */
 export function durableNamespaces({ namespaces }: Namespaces): readonly NamespaceRecord[] {
   const durable =
-    known.get(namespaces) ??
+    cache.get(namespaces) ??
     [...namespaces.values()].filter(({ config }) => config.durable).sort((a, b) => a.id - b.id);
-  known.set(namespaces, durable);
+  cache.set(namespaces, durable);
   return durable;
 }
 

@@ -237,11 +237,11 @@ function namespacesViolation(before: ControlState, after: ControlState): Violati
     if (earlier === undefined || earlier === namespace) continue;
     if (namespace.id < earlier.id) return `namespace ${name} has an older id`;
     if (namespace.id > earlier.id) continue;
-    const fell =
+    const decreased =
       namespace.version < earlier.version ||
       namespace.generation < earlier.generation ||
       namespace.effectiveVersion < earlier.effectiveVersion;
-    if (fell) return `namespace ${name}: a version decreased`;
+    if (decreased) return `namespace ${name}: a version decreased`;
   }
   return undefined;
 }

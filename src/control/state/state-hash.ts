@@ -4,7 +4,7 @@
 import { Writer } from "../../base/binary.js";
 import { hash32, mix32 } from "../../base/hash.js";
 import { counter, type Shape, since, struct } from "../../base/shape.js";
-import { type MapPart, ofPart, SortedMap } from "../../base/sorted-map.js";
+import { type MapPart, memoizeByPart, SortedMap } from "../../base/sorted-map.js";
 import type { ClusterVersion } from "../../model/cluster-version.js";
 import { type ControlState, records, storedState } from "./control-state.js";
 import { RequestTable } from "./request-table.js";
@@ -12,7 +12,7 @@ import { RequestTable } from "./request-table.js";
 const { appliedIndex, mapVersion, clusterId, settings, operationsBegun, requestFloor } =
   storedState.fields;
 /** The parts of the state that are not records. */
-const single = struct({
+const scalarFields = struct({
   clusterVersion: since(2, counter(), 1),
   appliedIndex,
   mapVersion,
@@ -62,12 +62,12 @@ class StateHasher {
   }
 
   hash(state: ControlState): number {
-    return this.#once(state, () => this.#hashOfState(state));
+    return this.#memoized(state, () => this.#hashOfState(state));
   }
 
   #hashOfState(state: ControlState): number {
-    const whole = new Writer(128).at(this.#version);
-    single.write(whole, state);
+    const writer = new Writer(128).at(this.#version);
+    scalarFields.write(writer, state);
     const { nodes, shards, namespaces, operations, losses, history, requests, users } = state;
     const parts = [
       this.#nodes(nodes),
@@ -79,23 +79,23 @@ class StateHasher {
       this.#requests(RequestTable.of(requests).inOrder),
     ];
     if (this.#version >= 2) parts.push(this.#users(users));
-    for (const part of parts) whole.u32(part);
-    return hash32(whole.finish());
+    for (const part of parts) writer.u32(part);
+    return hash32(writer.finish());
   }
 
   /**
    * The hash of a list. Most records were in the previous list too, shifted by a constant offset.
    */
   #hashOfList<T extends object>(list: readonly T[], shape: Shape<T>): number {
-    return this.#once(list, () => {
+    return this.#memoized(list, () => {
       const before = this.#lists.get(shape) ?? { list: [], hashes: new Uint32Array() };
       // Records are appended at the end and dropped from the start.
-      const lost = Math.max(0, before.list.indexOf(list[0]));
+      const dropped = Math.max(0, before.list.indexOf(list[0]));
       const hashes = new Uint32Array(list.length);
       for (let at = 0; at < list.length; at++) {
         const record = list[at] as T;
-        const isKnown = before.list[at + lost] === record;
-        const cached = isKnown ? before.hashes[at + lost] : undefined;
+        const isKnown = before.list[at + dropped] === record;
+        const cached = isKnown ? before.hashes[at + dropped] : undefined;
         hashes[at] = cached ?? this.#hashOf(record, shape);
       }
       this.#lists.set(shape, { list, hashes });
@@ -109,12 +109,12 @@ class StateHasher {
    * rehashing a part that was seen before. Version 1 chains them.
    */
   #hasherOf<K extends string | number, T extends object>(shape: Shape<T>): HashOfMap<K, T> {
-    const hashesOf = ofPart(({ values }: MapPart<K, T>) => {
+    const hashesOf = memoizeByPart(({ values }: MapPart<K, T>) => {
       return Uint32Array.from(values, (record) => this.#hashOf(record, shape));
     });
-    const sumOf = ofPart((part: MapPart<K, T>) => hashesOf(part).reduce(sum32, 0));
+    const sumOf = memoizeByPart((part: MapPart<K, T>) => hashesOf(part).reduce(sum32, 0));
     return (map) =>
-      this.#once(map, () => {
+      this.#memoized(map, () => {
         const { parts } = SortedMap.of(map);
         if (this.#version < 2) return combined(parts.map(hashesOf));
         return parts.map(sumOf).reduce(sum32, 0);
@@ -122,14 +122,14 @@ class StateHasher {
   }
 
   #hashOf<T extends object>(record: T, shape: Shape<T>): number {
-    return this.#once(record, () => {
+    return this.#memoized(record, () => {
       const writer = new Writer(128).at(this.#version);
       shape.write(writer, record);
       return hash32(writer.finish());
     });
   }
 
-  #once(key: object, compute: () => number): number {
+  #memoized(key: object, compute: () => number): number {
     const before = this.#hashes.get(key);
     if (before !== undefined) return before;
     const hash = compute();
@@ -144,6 +144,6 @@ function sum32(a: number, b: number): number {
 
 function combined(hashes: readonly Uint32Array[]): number {
   let hash = 0;
-  for (const some of hashes) for (const one of some) hash = mix32(hash ^ one);
+  for (const partHashes of hashes) for (const one of partHashes) hash = mix32(hash ^ one);
   return hash;
 }

@@ -44,8 +44,8 @@ const capacityDecay = 0.995;
 
 type MitigatedKey = HotKey & { readonly until: Instant; readonly hint: HotHint };
 
-const retained: HotHint = { ms: hintMs, keep: true };
-const spread: HotHint = { ms: hintMs, keep: false };
+const nearCacheHint: HotHint = { ms: hintMs, keep: true };
+const spreadHint: HotHint = { ms: hintMs, keep: false };
 
 export class HotKeys {
   /** Samples the requests to all local replicas. */
@@ -84,7 +84,7 @@ export class HotKeys {
   hint(namespace: ResolvedNamespace, key: Uint8Array): HotHint | undefined {
     for (const one of this.#hot) {
       if (!bytesEqual(one.key, key) || one.namespace !== namespace.name) continue;
-      return namespace.config.nearAllowed ? one.hint : spread;
+      return namespace.config.nearAllowed ? one.hint : spreadHint;
     }
     return undefined;
   }
@@ -122,13 +122,13 @@ export class HotKeys {
       }
     }
     // Keep the hints of keys that have cooled down until they expire.
-    for (const one of before) if (one.until > now) hot.push({ ...one, ...nothing });
+    for (const one of before) if (one.until > now) hot.push({ ...one, ...zeroUsage });
     hot.sort((a, b) => b.weight - a.weight);
     this.#hot = hot.slice(0, limits.hotKeysMax);
   }
 }
 
-const nothing = { weight: 0, load: 0, reads: 0, nearReads: 0, writes: 0, bytes: 0 } as const;
+const zeroUsage = { weight: 0, load: 0, reads: 0, nearReads: 0, writes: 0, bytes: 0 } as const;
 
 function isSame(one: HotKey, { namespace, key }: KeyUse): boolean {
   return one.namespace === namespace && bytesEqual(one.key, key);
@@ -161,6 +161,6 @@ function mitigated(
     since: previous?.since ?? now,
     isKept,
     until,
-    hint: isKept ? retained : spread,
+    hint: isKept ? nearCacheHint : spreadHint,
   };
 }

@@ -62,8 +62,8 @@ export class DiskSpace {
   admit(base: Base, expected: number): boolean {
     this.review();
     let free = this.#parts.files.freeBytes();
-    for (const [other, room] of this.#bases) {
-      if (isRunning(other)) free -= Math.max(0, room.expected - other.baseBytes);
+    for (const [other, reservation] of this.#bases) {
+      if (isRunning(other)) free -= Math.max(0, reservation.expected - other.baseBytes);
     }
     // ⚑ base-awaits-room
     if (free < expected) return false;
@@ -75,9 +75,9 @@ export class DiskSpace {
     this.#remeasureAt = after(now, remeasureMs);
     const largest = Math.max(0, ...this.#parts.journals().map((journal) => journal.liveBytes()));
     this.#neededBytes = Math.max(reserveBytes, 1.25 * largest);
-    for (const [base, room] of this.#bases) {
-      if (!isRunning(base)) room.endsAt ??= after(now, deletionMs);
-      if (room.endsAt !== undefined && now >= room.endsAt) this.#bases.delete(base);
+    for (const [base, reservation] of this.#bases) {
+      if (!isRunning(base)) reservation.endsAt ??= after(now, deletionMs);
+      if (reservation.endsAt !== undefined && now >= reservation.endsAt) this.#bases.delete(base);
     }
   }
 }

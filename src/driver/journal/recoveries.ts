@@ -63,7 +63,7 @@ type Attempt = {
 /** The resubmission interval for a command that has not taken effect. */
 const repeatMs = 500;
 /** The initial and maximum backoff after a failed attempt. */
-const retryMs = { first: 5000, most: 300_000 };
+const retryMs = { first: 5000, max: 300_000 };
 /** How long an exact offer waits for the other members' offers. */
 const comparisonMs = 30_000;
 /** The maximum number of shards whose files are read concurrently. */
@@ -226,7 +226,7 @@ export class Recoveries {
       attempt.replay?.discard();
       attempt.replay = undefined;
       attempt.survey = undefined;
-      const pauseMs = Math.min(retryMs.most, 2 * (attempt.retry?.pauseMs ?? retryMs.first / 2));
+      const pauseMs = Math.min(retryMs.max, 2 * (attempt.retry?.pauseMs ?? retryMs.first / 2));
       attempt.retry = { at: after(this.#parts.clock.now(), pauseMs), pauseMs };
       const reason = error instanceof Error ? error.message : String(error);
       attempt.failure = reason;

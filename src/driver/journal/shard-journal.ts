@@ -60,7 +60,7 @@ const syncMs = 1000;
 /** How often a large segment is compared with its live data, which may shrink without writes. */
 const shrinkCheckMs = 10_000;
 /** The initial and maximum backoff before a failed journal restarts. */
-const retryMs = { first: 1000, most: 8000 };
+const retryMs = { first: 1000, max: 8000 };
 /**
  * A base scans all items of the shard, so each non-durable item delays compaction by this many
  * bytes.
@@ -532,7 +532,7 @@ export class ShardJournal implements ReplicaJournal {
       this.#retryTimer = undefined;
       this.#review();
     });
-    this.#retryMs = Math.min(2 * this.#retryMs, retryMs.most);
+    this.#retryMs = Math.min(2 * this.#retryMs, retryMs.max);
     this.#onChange();
     this.hasJustFailed = false;
   }

@@ -66,11 +66,11 @@ export function* survey(catalog: Catalog, request: SurveyRequest): Task<Survey> 
   const namespacesIn = (slots: SlotRange): NamespaceRecord[] =>
     request.namespaces.filter((namespace) => hasItemsIn(namespace, slots));
   const pieces: Piece[] = [];
-  let open = [request.slots];
+  let uncovered = [request.slots];
   const lacking = new Set<NamespaceId>();
   let isIntact = true;
   for (const segment of catalog.newestFirst()) {
-    const shared = open.flatMap((range) => overlapOf(range, slotsOf(segment)) ?? []);
+    const shared = uncovered.flatMap((range) => overlapOf(range, slotsOf(segment)) ?? []);
     for (const slots of shared.filter((range) => namespacesIn(range).length > 0)) {
       const verdict = yield* scanner.evaluate(segment.file, slots);
       const scan = scanner.scans.get(segment.file);
@@ -82,10 +82,10 @@ export function* survey(catalog: Catalog, request: SurveyRequest): Task<Survey> 
       const absent = namespacesIn(slots).filter(({ id }) => !scan.header.namespaces.includes(id));
       for (const { id } of absent) lacking.add(id);
       pieces.push({ ...scan.position, file: segment.file, bytes: scan.bytes, slots });
-      open = withoutRange(open, slots);
+      uncovered = withoutRange(uncovered, slots);
     }
   }
-  const hasAllSlots = open.every((slots) => namespacesIn(slots).length === 0);
+  const hasAllSlots = uncovered.every((slots) => namespacesIn(slots).length === 0);
   const readError = catalog.newestFirst().find((one) => one.readError !== undefined)?.readError;
   // Omitting these slots from the offer would abandon data that a `chown` might make readable.
   // ⚑ unreadable-is-not-lost

@@ -150,17 +150,17 @@ export class MemoryDriver {
 
   /** Handles a "memory" message. @throws {DecodeError} when it is malformed */
   receive(from: NodeId, payload: Uint8Array, now: Instant): void {
-    this.#take(from, memoryMessage.decode(payload), now);
+    this.#handle(from, memoryMessage.decode(payload), now);
   }
 
   #receiveLocal(now: Instant): void {
     if (this.#local.length === 0) return;
     const messages = this.#local;
     this.#local = [];
-    for (const message of messages) this.#take(this.#options.self.node, message, now);
+    for (const message of messages) this.#handle(this.#options.self.node, message, now);
   }
 
-  #take(from: NodeId, message: MemoryMessage, now: Instant): void {
+  #handle(from: NodeId, message: MemoryMessage, now: Instant): void {
     if (message.kind === "reads") {
       for (const { shard, hashes } of message.shards)
         this.#drivers.get(shard)?.store.recordReads(hashes);
@@ -170,14 +170,14 @@ export class MemoryDriver {
     // The message is for an earlier process of this node (I15).
     if (message.to !== self.incarnation) return;
     if (message.kind === "grant") {
-      this.#takeGrant(from, message);
+      this.#handleGrant(from, message);
       return;
     }
     this.#grants.receive(from, message, now);
     if (from !== self.node) wake();
   }
 
-  #takeGrant(from: NodeId, grant: Grant): void {
+  #handleGrant(from: NodeId, grant: Grant): void {
     const { accounts } = this;
     const paused = accounts.pausedOn(from);
     if (accounts.receive(from, grant)) this.isRoomGranted = true;

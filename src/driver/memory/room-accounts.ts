@@ -130,12 +130,12 @@ export class RoomAccounts {
     if (grant.report >= link.pendingNumber) link.unansweredSince = undefined;
     if (grant.wantsAnswer) link.due ??= "confirmation";
     const { limit, isFull, evictsFrom, evictsFixed, defersToPeer } = grant.terms;
-    const isOther =
+    const hasNewTerms =
       (account.wanted >= evictsFrom && account.wanted < before.evictsFrom) ||
       isFull !== before.isFull ||
       evictsFixed !== before.evictsFixed ||
       defersToPeer !== before.defersToPeer;
-    return limit > before.limit || isOther || hasOtherShards;
+    return limit > before.limit || hasNewTerms || hasOtherShards;
   }
 
   tick(now: Instant): void {

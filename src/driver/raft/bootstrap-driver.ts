@@ -75,7 +75,7 @@ export class BootstrapDriver {
 
   /** Polls the other voters and advances the bootstrap. */
   tick(now: Instant): void {
-    this.#act();
+    this.#advance();
     if (!this.#isOpen || now < this.#nextQueryAt) return;
     this.#nextQueryAt = after(now, pollMs);
     const { calls } = this.#options;
@@ -88,7 +88,7 @@ export class BootstrapDriver {
       calls.call({ ...request, decode: statusFormat.decode }, (outcome) => {
         if (outcome.kind === "answered") this.#bootstrap?.receive(to, outcome.answer, members);
         else this.#bootstrap?.onTimeout(to);
-        this.#act();
+        this.#advance();
       });
     }
   }
@@ -129,7 +129,7 @@ export class BootstrapDriver {
     return { kind: "cluster", id, voters, address };
   }
 
-  #act(): void {
+  #advance(): void {
     if (!this.#isOpen || this.#storing) return;
     const step = this.#bootstrap?.next();
     if (step !== undefined) this.#execute(step);

@@ -12,7 +12,7 @@ import { decodeSnapshot, encodeHardState, encodeSnapshot } from "../../raft/reco
 import { makeSnapshot } from "../../raft/snapshot.js";
 import type { RaftStatus } from "../../raft/status.js";
 
-const mark = utf8("Holdfast backup\n");
+const magic = utf8("Holdfast backup\n");
 
 export function encodeBackup(state: ControlState, { term, membership }: RaftStatus): Uint8Array {
   const snapshot = makeSnapshot({
@@ -21,7 +21,7 @@ export function encodeBackup(state: ControlState, { term, membership }: RaftStat
     membership,
     state: encodeControlState(state),
   });
-  return concatBytes([mark, encodeSnapshot(snapshot)]);
+  return concatBytes([magic, encodeSnapshot(snapshot)]);
 }
 
 /**
@@ -29,10 +29,10 @@ export function encodeBackup(state: ControlState, { term, membership }: RaftStat
  * @throws {CacheError} CORRUPT when the bytes are not a complete backup
  */
 export function storedInBackup(bytes: Uint8Array): StoredLog {
-  if (fromUtf8(bytes.subarray(0, mark.length)) !== fromUtf8(mark)) {
+  if (fromUtf8(bytes.subarray(0, magic.length)) !== fromUtf8(magic)) {
     throw new CacheError("CORRUPT", "the file is not a backup of a cluster");
   }
-  const snapshot = bytes.subarray(mark.length);
+  const snapshot = bytes.subarray(magic.length);
   try {
     const { lastIndex, lastTerm } = decodeSnapshot(snapshot).meta;
     const hardState = encodeHardState({

@@ -13,7 +13,7 @@ import {
   type UpgradeFacts,
   Upgrades,
 } from "../../control/leader/upgrade.js";
-import { type ClusterVersion, spokenVersions } from "../../model/cluster-version.js";
+import { type ClusterVersion, supportedVersions } from "../../model/cluster-version.js";
 import type { NodeId } from "../../model/ids.js";
 import type { PeerTransport } from "../../ports/peer-transport.js";
 import type { Raft } from "../../raft/raft.js";
@@ -78,7 +78,7 @@ export class ClusterUpgrade {
 
   #newest(): ClusterVersion {
     const { self, transport } = this.#options;
-    return transport.factsOf(self)?.versions.newest ?? spokenVersions.newest;
+    return transport.factsOf(self)?.versions.newest ?? supportedVersions.newest;
   }
 
   #facts(): UpgradeFacts {

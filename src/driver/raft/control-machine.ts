@@ -66,7 +66,7 @@ export class ControlMachine implements StateMachine {
 
   restore(state: Uint8Array, lastIndex: LogIndex): void {
     const before = this.#state;
-    const restored = this.#readable(lastIndex, () => decodeControlState(state));
+    const restored = this.#tryDecode(lastIndex, () => decodeControlState(state));
     if (restored === undefined) return;
     this.#state = { ...restored, appliedIndex: lastIndex };
     for (const listener of this.#listeners) listener(this.#state, before);
@@ -77,7 +77,7 @@ export class ControlMachine implements StateMachine {
   }
 
   #applyOne(entry: LogEntry): void {
-    const logged = this.#readable(entry.index, () => decodeLoggedCommand(entry.data));
+    const logged = this.#tryDecode(entry.index, () => decodeLoggedCommand(entry.data));
     if (logged === undefined) return;
     const { state, result } = applyCommand(this.#state, entry.index, logged);
     this.#state = state;
@@ -88,7 +88,7 @@ export class ControlMachine implements StateMachine {
    * The result of `read`. If this release cannot read the entry, stops the state machine and
    * returns undefined.
    */
-  #readable<T>(index: number, read: () => T): T | undefined {
+  #tryDecode<T>(index: number, read: () => T): T | undefined {
     try {
       return read();
     } catch (error) {

@@ -82,9 +82,9 @@ type Reply = { readonly code: AttemptCode; readonly result: CommandResult | unde
 
 export class Submitter {
   readonly #options: SubmitterOptions;
-  #turn = 0;
+  #voterIndex = 0;
   /** The number of {@link submitOnce} calls in flight. */
-  #unansweredCount = 0;
+  #inFlightCount = 0;
 
   constructor(options: SubmitterOptions) {
     this.#options = options;
@@ -94,9 +94,9 @@ export class Submitter {
         reply(encodeResponse({ code, result }, options.machine.version));
       const leader = options.leader();
       // A registering node may know only the initial voters, none of which may be the leader now.
-      const isLost = logged.command.kind === "register" && logged.command.node === from;
-      if (isLost && leader !== undefined && leader !== options.self && leader !== from) {
-        this.#ask(leader, payload, after(options.clock.now(), searchMs), settle);
+      const isRegistering = logged.command.kind === "register" && logged.command.node === from;
+      if (isRegistering && leader !== undefined && leader !== options.self && leader !== from) {
+        this.#forward(leader, payload, after(options.clock.now(), searchMs), settle);
       } else this.#proposeHere(logged, settle);
     });
   }
@@ -122,16 +122,21 @@ export class Submitter {
   submitOnce(command: Command, basisIndex: number): void {
     const { clock, leader, self } = this.#options;
     const to = leader();
-    if (to === undefined || this.#unansweredCount >= limits.offersMax) return;
-    this.#unansweredCount++;
+    if (to === undefined || this.#inFlightCount >= limits.offersMax) return;
+    this.#inFlightCount++;
     const logged = { requestId: undefined, basisIndex, at: clock.wall(), command };
     const deadline = after(clock.now(), attemptMs);
     const settle: Settle = () => {
-      this.#unansweredCount--;
+      this.#inFlightCount--;
     };
     if (to === self) this.#proposeHere(logged, this.#withDeadline(deadline, settle));
     else
-      this.#ask(to, encodeLoggedCommand(logged, this.#options.machine.version), deadline, settle);
+      this.#forward(
+        to,
+        encodeLoggedCommand(logged, this.#options.machine.version),
+        deadline,
+        settle,
+      );
   }
 
   #attempt(submission: Submission, maybeDone: boolean, done: (submitted: Submitted) => void): void {
@@ -168,7 +173,7 @@ export class Submitter {
     }
     const timeout = leaderless ? searchMs : attemptMs;
     const deadline = earlier(submission.deadline, after(now, timeout));
-    this.#ask(target, encodeLoggedCommand(logged, this.#versionFor(logged)), deadline, settle);
+    this.#forward(target, encodeLoggedCommand(logged, this.#versionFor(logged)), deadline, settle);
   }
 
   /** The version to send a command in. */
@@ -180,7 +185,7 @@ export class Submitter {
     return keepsReplicas ? Math.max(version, checkpointVersion) : version;
   }
 
-  #ask(to: NodeId, payload: Uint8Array, deadline: Instant, settle: Settle): void {
+  #forward(to: NodeId, payload: Uint8Array, deadline: Instant, settle: Settle): void {
     const request = { to, method: "submit", payload, deadline, decode: decodeResponse } as const;
     this.#options.calls.call(request, (outcome) => {
       if (outcome.kind === "answered") settle(outcome.answer.code, outcome.answer.result);
@@ -216,9 +221,9 @@ export class Submitter {
     const { leader, self } = this.#options;
     const leaderId = leader();
     if (leaderId !== undefined) return leaderId;
-    this.#turn++;
+    this.#voterIndex++;
     const voters = this.#options.voters();
-    return voters[this.#turn % Math.max(1, voters.length)] ?? self;
+    return voters[this.#voterIndex % Math.max(1, voters.length)] ?? self;
   }
 
   #timeoutError(maybeDone: boolean): CacheError {
@@ -232,7 +237,8 @@ export class Submitter {
 
   #proposeHere(logged: LoggedCommand, settle: Settle): void {
     const { raft, machine, clock, refusal, leader, self } = this.#options;
-    const registration = leader() === self ? registered(logged.command, machine.state) : undefined;
+    const registration =
+      leader() === self ? appliedRegistration(logged.command, machine.state) : undefined;
     const response = refusal(logged.command) ?? registration;
     if (response !== undefined) {
       settle("done", response);
@@ -258,7 +264,7 @@ export class Submitter {
  * Returns the result of an already applied registration. A lagging process would otherwise keep
  * extending the log that it is trying to catch up with.
  */
-function registered(command: Command, state: ControlState): CommandResult | undefined {
+function appliedRegistration(command: Command, state: ControlState): CommandResult | undefined {
   if (command.kind !== "register") return undefined;
   const record = state.nodes.get(command.node);
   if (record?.bootId !== command.bootId || record.state === "GONE") return undefined;

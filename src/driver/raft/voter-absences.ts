@@ -38,22 +38,22 @@ export class VoterAbsences {
       const lastContactAt = peers.find((peer) => peer.id === id)?.lastContactAt;
       return lastContactAt === undefined || lastContactAt < after(now, -unresponsiveMs);
     };
-    const away = others.map(({ id }) => id).filter(isAbsent);
-    for (const id of this.#since.keys()) if (!away.includes(id)) this.#since.delete(id);
-    for (const id of away) if (!this.#since.has(id)) this.#since.set(id, now);
+    const absent = others.map(({ id }) => id).filter(isAbsent);
+    for (const id of this.#since.keys()) if (!absent.includes(id)) this.#since.delete(id);
+    for (const id of absent) if (!this.#since.has(id)) this.#since.set(id, now);
     // Replace a drained node without waiting for its return.
     // ⚑ drained-voter-is-not-awaited
     const isDrained = (id: NodeId): boolean => nodes.get(id)?.drained === true;
     // ⚑ short-absence-keeps-the-vote
-    const gone = away.filter(
+    const gone = absent.filter(
       (id) => isDrained(id) || now >= after(this.#since.get(id) ?? now, settings.returnWaitMs),
     );
     // A voter that leaves while others are down would break the quorum.
     const leaving = others
       .map(({ id }) => id)
-      .filter((id) => !away.includes(id))
+      .filter((id) => !absent.includes(id))
       .filter((id) => isDrained(id) || nodes.get(id)?.leftAt !== undefined);
-    const left = voters.length - wiped.length - away.length - leaving.length;
+    const left = voters.length - wiped.length - absent.length - leaving.length;
     // ⚑ majority-stays
     const isEnough = left >= majority(voters.length);
     return { wiped: wiped.map(({ id }) => id), gone, leaving: isEnough ? [] : leaving };

@@ -75,7 +75,7 @@ export class VoterChanges {
     this.home = new HomeVotes(options);
     this.#absences = new VoterAbsences(options.self);
     options.calls.serve("voters", ({ payload, reply }) =>
-      reply(voterResponse.encode(this.#make(controlPlaneRequest.decode(payload)))),
+      reply(voterResponse.encode(this.#startChange(controlPlaneRequest.decode(payload)))),
     );
   }
 
@@ -102,7 +102,7 @@ export class VoterChanges {
     const { self, calls, leader } = this.#options;
     const to = leader();
     if (to === undefined) done(new CacheError("NO_LEADER", "there is no Raft leader"));
-    else if (to === self) done(this.#make(request));
+    else if (to === self) done(this.#startChange(request));
     else {
       const payload = controlPlaneRequest.encode(request);
       const query = { to, method: "voters", payload, deadline } as const;
@@ -155,8 +155,9 @@ export class VoterChanges {
     if (step === undefined) return false;
     const plan = planVoters(status, self, { ...step, force: false }, activeSince);
     if (!plan.ok) return false;
-    const begun = raft.proposeMembership({ kind: "changeVoters", voters: plan.voters }, now);
-    if (!begun.ok && begun.reason === "LEADER_LEAVES") this.#transferLeadership(now, plan.voters);
+    const proposal = raft.proposeMembership({ kind: "changeVoters", voters: plan.voters }, now);
+    if (!proposal.ok && proposal.reason === "LEADER_LEAVES")
+      this.#transferLeadership(now, plan.voters);
     return true;
   }
 
@@ -204,8 +205,9 @@ export class VoterChanges {
     const request = { add: [swap.add], remove: [swap.remove], force: false };
     const plan = planVoters(status, self, request, after(now, -unresponsiveMs));
     if (!plan.ok) return false;
-    const begun = raft.proposeMembership({ kind: "changeVoters", voters: plan.voters }, now);
-    if (!begun.ok && begun.reason === "LEADER_LEAVES") this.#transferLeadership(now, plan.voters);
+    const proposal = raft.proposeMembership({ kind: "changeVoters", voters: plan.voters }, now);
+    if (!proposal.ok && proposal.reason === "LEADER_LEAVES")
+      this.#transferLeadership(now, plan.voters);
     return true;
   }
 
@@ -249,8 +251,8 @@ export class VoterChanges {
       const request = { add, remove: [removed.id], force: false };
       const plan = planVoters(status, self, request, after(now, -unresponsiveMs));
       if (!plan.ok) continue;
-      const begun = raft.proposeMembership({ kind: "changeVoters", voters: plan.voters }, now);
-      if (begun.ok || begun.reason !== "LEADER_LEAVES") return true;
+      const proposal = raft.proposeMembership({ kind: "changeVoters", voters: plan.voters }, now);
+      if (proposal.ok || proposal.reason !== "LEADER_LEAVES") return true;
       // The only voter cannot transfer leadership, so its successor first becomes a second voter.
       const stays = voters.some(({ id }) => plan.voters.includes(id));
       if (stays) this.#transferLeadership(now, plan.voters);
@@ -260,7 +262,7 @@ export class VoterChanges {
     return false;
   }
 
-  #make({ lead, ...request }: ControlPlaneRequest): CacheError | undefined {
+  #startChange({ lead, ...request }: ControlPlaneRequest): CacheError | undefined {
     const { raft, self, clock, wake } = this.#options;
     const now = clock.now();
     const status = raft.status();
@@ -285,10 +287,13 @@ export class VoterChanges {
     const plan = planVoters(status, self, request, after(now, -unresponsiveMs));
     if (!plan.ok) return new CacheError("CONFLICT", plan.reason);
     this.#disableAutoVoters();
-    const begun = raft.proposeMembership({ kind: "changeVoters", voters: plan.voters }, now);
-    if (begun.ok) return undefined;
-    if (begun.reason !== "LEADER_LEAVES") {
-      return new CacheError("NO_LEADER", `another voter change is in progress (${begun.reason})`);
+    const proposal = raft.proposeMembership({ kind: "changeVoters", voters: plan.voters }, now);
+    if (proposal.ok) return undefined;
+    if (proposal.reason !== "LEADER_LEAVES") {
+      return new CacheError(
+        "NO_LEADER",
+        `another voter change is in progress (${proposal.reason})`,
+      );
     }
     if (!status.membership.voters.some(({ id }) => plan.voters.includes(id))) {
       const text = `${self} is the Raft leader, and no current voter would remain`;

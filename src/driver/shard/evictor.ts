@@ -86,7 +86,7 @@ export class Evictor {
     this.#mayRetryWrites ||= memory.isRoomGranted && mayRetry;
     memory.isRoomGranted = false;
     if (!this.#mustEvict() && this.waits.length === 0) return;
-    this.#makeRoom(now);
+    this.#evictAndRetry(now);
     memory.settle(now);
   }
 
@@ -94,11 +94,11 @@ export class Evictor {
     return this.#engine.needsEviction || this.#memory.accounts.hasDebt;
   }
 
-  #makeRoom(now: Instant): void {
-    for (let hasLeft = true; hasLeft && this.#mustEvict() && this.trims.left > 0; ) {
-      hasLeft = false;
-      for (const driver of this.#drivers.values()) if (driver.trim(now)) hasLeft = true;
-      this.#mayRetryWrites ||= hasLeft;
+  #evictAndRetry(now: Instant): void {
+    for (let hasEvicted = true; hasEvicted && this.#mustEvict() && this.trims.left > 0; ) {
+      hasEvicted = false;
+      for (const driver of this.#drivers.values()) if (driver.trim(now)) hasEvicted = true;
+      this.#mayRetryWrites ||= hasEvicted;
     }
     if (this.trims.left <= 0) return;
     this.#engine.finishEviction();

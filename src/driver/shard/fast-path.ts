@@ -9,7 +9,7 @@ import type { Eviction, ReadResult, ShardStore } from "../../model/shard-store.j
 import type { Replica } from "../../replication/replica.js";
 import type { KeySampler } from "../hot-keys/key-sampler.js";
 import type { KeyUses } from "../hot-keys/key-uses.js";
-import type { Waiter, WritePromise } from "./held-replies.js";
+import type { AckRequirement, Waiter } from "./held-replies.js";
 import type { LinkRecords } from "./link-records.js";
 import type { ShardResponses } from "./shard-responses.js";
 import type { ShardWrites } from "./shard-writes.js";
@@ -41,7 +41,7 @@ export class ShardFastPath {
   readonly uses: KeyUses;
   readonly #parts: ShardFastPathParts;
   /** The acknowledgement requirements of the last `insync` set. */
-  #promise: WritePromise = { insync: true, minInSync: 1 };
+  #requirement: AckRequirement = { insync: true, minInSync: 1 };
 
   constructor(parts: ShardFastPathParts) {
     this.#parts = parts;
@@ -90,11 +90,11 @@ export class ShardFastPath {
     const { store, replica } = this;
     item.time = replica.shardTime(now);
     if (!store.readPlain(item, out)) return false;
-    const { isHit, reveals } = out;
+    const { isHit, dependsOn } = out;
     const isLoad =
       mayLoad && (!isHit || store.mayBeRefreshed(item.namespace, item.time, out.expiresAt));
     // ⚑ plain-read-waits-for-copies
-    const isEarly = reveals > 0 && reveals > replica.acked();
+    const isEarly = dependsOn > 0 && dependsOn > replica.acked();
     if (isLoad || isEarly) {
       store.uncount(item.namespace, isHit);
       return false;
@@ -114,7 +114,7 @@ export class ShardFastPath {
     if (evictions === undefined) return item.replyCode === 0 && this.#evaluate(item, now);
     if (!item.insync) return this.#commit(item, item, evictions, 0, now);
     const minInSync = this.store.configOf(item.namespace)?.config.minInSync ?? 1;
-    if (this.#promise.minInSync !== minInSync) this.#promise = { insync: true, minInSync };
+    if (this.#requirement.minInSync !== minInSync) this.#requirement = { insync: true, minInSync };
     return mayWait && this.#commit(item, item, evictions, minInSync, now);
   }
 
@@ -177,7 +177,7 @@ export class ShardFastPath {
   awaitReplicas({ sequence }: PlainItem, deadline: Instant, waiter: Waiter, ticket = 0): void {
     // ⚑ plain-ack-needs-copies
     const need = sequence;
-    this.#parts.responses.hold({ need, deadline, promise: this.#promise, waiter, ticket });
+    this.#parts.responses.hold({ need, deadline, promise: this.#requirement, waiter, ticket });
   }
 
   /** Logs a set whose record has rare fields, unless its response must wait. */

@@ -17,12 +17,12 @@ export class FormerPrimaries {
 
   /** Records the primaries that lose slots in a map change. The entries expire at `until`. */
   reconfigure(next: readonly Shard[], before: readonly Shard[], until: Instant): void {
-    for (const was of before) {
-      const is = next[was.id];
-      if (is === was || was.primary === undefined) continue;
-      const { slots, primary } = was;
-      const hasSameSlots = is?.slots.lo === slots.lo && is.slots.hi === slots.hi;
-      if (hasSameSlots && is.primary?.node === primary.node) continue;
+    for (const old of before) {
+      const current = next[old.id];
+      if (current === old || old.primary === undefined) continue;
+      const { slots, primary } = old;
+      const hasSameSlots = current?.slots.lo === slots.lo && current.slots.hi === slots.hi;
+      if (hasSameSlots && current.primary?.node === primary.node) continue;
       this.#entries.push({ node: primary.node, slots, until });
     }
     const surplus = this.#entries.length - entriesMax;
@@ -30,10 +30,10 @@ export class FormerPrimaries {
   }
 
   of(slot: Slot, now: Instant): ReadonlySet<NodeId> {
-    const formers = this.#entries;
-    formers.splice(0, formers.findLastIndex(({ until }) => until <= now) + 1);
+    const entries = this.#entries;
+    entries.splice(0, entries.findLastIndex(({ until }) => until <= now) + 1);
     const nodes = new Set<NodeId>();
-    for (const { node, slots } of formers) {
+    for (const { node, slots } of entries) {
       if (slots.lo <= slot && slot <= slots.hi) nodes.add(node);
     }
     return nodes;

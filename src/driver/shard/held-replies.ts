@@ -10,7 +10,7 @@ import { limits } from "../../model/limits.js";
 import { type HeldFailure, staleRead, unconfirmed } from "./refusals.js";
 
 /** The acknowledgement requirements of a write. */
-export type WritePromise = {
+export type AckRequirement = {
   /** Whether all in-sync replicas must have the write. */
   readonly insync: boolean;
   readonly minInSync: number;
@@ -28,7 +28,7 @@ export type HeldReply = {
   readonly need: number;
   readonly deadline: Instant;
   /** Undefined means that nothing was written. */
-  readonly promise: WritePromise | undefined;
+  readonly promise: AckRequirement | undefined;
   readonly waiter: Waiter;
   readonly ticket: number;
 };
@@ -40,7 +40,7 @@ const rowLength = 3;
 export class HeldReplies {
   /** Stored in columns, so that a waiter with many replies needs no object per reply. */
   readonly #numbers = new NumberQueue();
-  readonly #promises = new RingBuffer<WritePromise | undefined>();
+  readonly #promises = new RingBuffer<AckRequirement | undefined>();
   readonly #waiters = new RingBuffer<Waiter>();
   /** The number of ticks for which the head of the queue has waited. */
   #ticks = 0;

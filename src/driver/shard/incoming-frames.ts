@@ -40,15 +40,16 @@ export class IncomingFrames {
     // ⚑ memory-of-copies
     allowances.learn(node, frame.allowance);
     const { number, answer, messages } = frame;
-    if (answer !== undefined) frames.expandAck(from, answer, (ack) => this.#take(from, ack, now));
-    if (number) this.#takeNumbered(from, number, messages, now);
-    else for (const message of messages) this.#take(from, message, now);
+    if (answer !== undefined)
+      frames.expandAck(from, answer, (ack) => this.#dispatch(from, ack, now));
+    if (number) this.#dispatchNumbered(from, number, messages, now);
+    else for (const message of messages) this.#dispatch(from, message, now);
     // Send acknowledgements before the end of the turn, since clients are waiting for them.
     frames.send();
   }
 
   /** Processes a numbered frame, whose appends share one acknowledgement. */
-  #takeNumbered(
+  #dispatchNumbered(
     from: Member,
     number: number,
     messages: readonly ReplicationMessage[],
@@ -59,7 +60,7 @@ export class IncomingFrames {
     let isAwaited = false;
     for (const message of messages) {
       if (message.kind !== "append") {
-        this.#take(from, message, now);
+        this.#dispatch(from, message, now);
         continue;
       }
       const driver = this.#parts.drivers.get(message.shard);
@@ -79,7 +80,7 @@ export class IncomingFrames {
     this.#parts.frames.queueAck(from, number, exceptions, isAwaited);
   }
 
-  #take(from: Member, message: ReplicationMessage, now: Instant): void {
+  #dispatch(from: Member, message: ReplicationMessage, now: Instant): void {
     const driver = this.#parts.drivers.get(message.shard);
     if (driver === undefined) return;
     driver.receive(from, message, now);

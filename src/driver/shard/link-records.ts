@@ -153,8 +153,8 @@ export class LinkRecords {
   #names(id: NamespaceId, { keys = [], tags = [], soft = false }: Partial<LinkedNames>) {
     const linked = this.#linked.get(id);
     if (linked === undefined) return [];
-    const shown = keys.map((key) => key.subarray(linked.prefixLength));
-    return [{ name: linked.name, soft, keys: shown, tags }];
+    const unprefixed = keys.map((key) => key.subarray(linked.prefixLength));
+    return [{ name: linked.name, soft, keys: unprefixed, tags }];
   }
 
   /** Coalesces adjacent entries of the same kind, so that a large command needs few records. */
@@ -170,8 +170,8 @@ export class LinkRecords {
         return record;
       };
       const last = records.at(-1);
-      const isAlike = last?.name === name && last.soft === soft && !isWhole(last);
-      let open = isAlike && !isWhole({ keys, tags }) ? last : begin();
+      const isSameKind = last?.name === name && last.soft === soft && !isNamespaceWide(last);
+      let open = isSameKind && !isNamespaceWide({ keys, tags }) ? last : begin();
       open.tags.push(...tags);
       for (const key of keys) {
         if (bytes >= keyBytesMax) open = begin();
@@ -183,6 +183,6 @@ export class LinkRecords {
   }
 }
 
-function isWhole({ keys, tags }: Pick<LinkedNames, "keys" | "tags">): boolean {
+function isNamespaceWide({ keys, tags }: Pick<LinkedNames, "keys" | "tags">): boolean {
   return keys.length + tags.length === 0;
 }

@@ -201,16 +201,16 @@ export class LongSteps {
     });
   }
 
-  #reject(isOver: (one: Waiting) => boolean, error: () => CacheError): void {
-    const over = this.#blocked.take(isOver);
+  #reject(matches: (one: Waiting) => boolean, error: () => CacheError): void {
+    const rejected = this.#blocked.take(matches);
     for (const { queued, running } of this.#lanes) {
-      over.push(...queued.take(isOver));
-      if (running === undefined || !isOver(running)) continue;
-      if (running.run !== undefined) over.push(running);
+      rejected.push(...queued.take(matches));
+      if (running === undefined || !matches(running)) continue;
+      if (running.run !== undefined) rejected.push(running);
       running.run?.cancel();
       this.#end(running);
     }
-    for (const { call } of over) refuse(call, error());
+    for (const { call } of rejected) refuse(call, error());
   }
 
   /** Releases the operation's locks and its lane. */
@@ -320,8 +320,8 @@ export class LongSteps {
 
   #execute(primary: Primary, request: DataRequest, call: ShardCall): void {
     const later = { ...call, now: this.#options.clock.now(), deadline: deadlineOf(call) };
-    const isTaken = call.isWanted?.() !== false && primary.execute(request, later);
-    if (!isTaken) refuse(call, primaryChanged());
+    const isAccepted = call.isWanted?.() !== false && primary.execute(request, later);
+    if (!isAccepted) refuse(call, primaryChanged());
   }
 }
 

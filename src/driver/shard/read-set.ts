@@ -118,14 +118,14 @@ export class ReadSet {
     // Look up the pages first, since a write may replace the item that owns them.
     const stored = new Map<LongWrite, StepPages | undefined>();
     for (const [write, owner] of pageOwners) {
-      if (hasLapsed(write, this.#reads.get(byteText(write.key)), items)) continue;
+      if (isExpiredWrite(write, this.#reads.get(byteText(write.key)), items)) continue;
       this.#validate(owner, items, true);
       stored.set(write, items.pages(owner.key));
     }
     for (const { write, read } of writes) {
-      const isLapsed = hasLapsed(write, read, items);
-      if (read !== undefined) this.#validate(read, items, !isLapsed && modifies(write));
-      if (isLapsed) continue;
+      const isExpired = isExpiredWrite(write, read, items);
+      if (read !== undefined) this.#validate(read, items, !isExpired && modifies(write));
+      if (isExpired) continue;
       const { pages } = write;
       replay(
         write,
@@ -170,7 +170,7 @@ function modifies({ isDeleted, tags }: LongWrite): boolean {
 }
 
 /** Whether the write modifies an item that has since expired, so that it can be skipped. */
-function hasLapsed(write: LongWrite, read: Read | undefined, items: StepItems): boolean {
+function isExpiredWrite(write: LongWrite, read: Read | undefined, items: StepItems): boolean {
   if (read === undefined || write.expiresAt !== undefined) return false;
   return modifies(write) && hasExpired(read, items);
 }

@@ -53,8 +53,8 @@ export class Reclaimer {
    * The number of replicas left to check before the next tick. Mass expiry usually affects all of
    * them.
    */
-  #left = 0;
-  #isIdle = false;
+  #remaining = 0;
+  #isStepScheduled = false;
   #needsMaintenance = false;
   #isUrgent = false;
   #ticks = 0;
@@ -68,7 +68,7 @@ export class Reclaimer {
 
   /** Whether there was more to free or compact than fits in one tick. */
   get isBusy(): boolean {
-    return this.#isIdle || this.#needsMaintenance;
+    return this.#isStepScheduled || this.#needsMaintenance;
   }
 
   /**
@@ -77,7 +77,7 @@ export class Reclaimer {
    */
   tick(ticks = 1): void {
     const { clock, maintain } = this.#options;
-    if (!this.#isIdle) this.#ticks += ticks;
+    if (!this.#isStepScheduled) this.#ticks += ticks;
     const steps = Math.floor(this.#ticks / ticksPerStep);
     this.#ticks %= ticksPerStep;
     if (steps > 0) this.#step(steps * replicasPerStep);
@@ -100,12 +100,12 @@ export class Reclaimer {
     this.#isUrgent = this.#options.isUrgent?.() === true;
     const shards = [...this.#options.shards()];
     for (let visits = 0; visits < visitsMax && !this.#check(shards, until); visits++);
-    if (this.#left <= 0 && !this.#isUrgent) return;
-    this.#isIdle = true;
+    if (this.#remaining <= 0 && !this.#isUrgent) return;
+    this.#isStepScheduled = true;
     const scannedPerFreed = this.#isUrgent ? 1 : this.#scanned / Math.max(1, this.#freed);
-    const rest = Math.min(pauseMsMax, pauseMs * Math.max(1, scannedPerFreed) ** 2);
-    this.#options.timers.after(rest, () => {
-      this.#isIdle = false;
+    const delayMs = Math.min(pauseMsMax, pauseMs * Math.max(1, scannedPerFreed) ** 2);
+    this.#options.timers.after(delayMs, () => {
+      this.#isStepScheduled = false;
       this.#step();
     });
   }
@@ -122,9 +122,9 @@ export class Reclaimer {
       hasBacklog = freed >= itemsPerQuickScan * backlogRatio;
       if (clock.now() >= until || !(hasBacklog || this.#isUrgent)) break;
     }
-    if (hasBacklog) this.#left = shards.length;
+    if (hasBacklog) this.#remaining = shards.length;
     else {
-      this.#left--;
+      this.#remaining--;
       this.#next = this.#next + 1 < shards.length ? this.#next + 1 : 0;
     }
     return hasBacklog || clock.now() >= until;

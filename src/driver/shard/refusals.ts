@@ -28,11 +28,11 @@ export function unconfirmed(why: HeldFailure): CacheError {
   return indeterminate(reasons[why]);
 }
 
-export function lapsed(): CacheError {
+export function leaseExpired(): CacheError {
   return indeterminate("the primary's lease expired before the write was acknowledged");
 }
 
-export function lapsedRead(): CacheError {
+export function readLeaseExpired(): CacheError {
   return new CacheError("NO_PRIMARY", "the primary's lease expired during the read");
 }
 

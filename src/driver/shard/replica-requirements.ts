@@ -70,9 +70,9 @@ export class ReplicaRequirements {
 }
 
 /** The highest sequence that a step's result depends on. */
-export function readBy(evaluation: Evaluation): number {
+export function readDependency(evaluation: Evaluation): number {
   // ⚑ step-waits-for-what-it-read
-  return evaluation.kind === "apply" ? (evaluation.step?.reveals ?? 0) : 0;
+  return evaluation.kind === "apply" ? (evaluation.step?.dependsOn ?? 0) : 0;
 }
 
 /** A step that only records its result (an empty pop) needs no more replicas than a read. */

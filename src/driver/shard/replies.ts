@@ -27,7 +27,7 @@ export type ReadContext = {
 /** The reply to a read, with a copy of the value. */
 export function replyToRead(read: ReadResult, hit: boolean, context: ReadContext): GetReply {
   const { now, last, servedBy, origin } = context;
-  const sequence = Math.max(read.reveals, hit ? read.version : 0);
+  const sequence = Math.max(read.dependsOn, hit ? read.version : 0);
   return {
     kind: "get",
     status: hit ? "HIT" : "MISS",

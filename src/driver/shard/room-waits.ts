@@ -19,7 +19,7 @@ type Waiting = {
   /** The error returned if no memory is freed in time. */
   readonly error: CacheError;
   /** Retries the write. Returns false if the local replica may no longer serve. */
-  readonly again: (call: ShardCall) => boolean;
+  readonly retry: (call: ShardCall) => boolean;
 };
 
 /** All writes of a process that wait for memory. The least recently attempted come first. */
@@ -55,16 +55,16 @@ export class RoomWaits {
 
   /** Retries the oldest writes. Those that still do not fit rejoin the end of the queue. */
   retry(now: Instant): void {
-    for (const { call, again } of this.#waiting.take(undefined, retriesMax)) {
-      if (!again({ ...call, now })) call.respond({ ok: false, error: movedWhileWaiting() });
+    for (const { call, retry } of this.#waiting.take(undefined, retriesMax)) {
+      if (!retry({ ...call, now })) call.respond({ ok: false, error: movedWhileWaiting() });
     }
   }
 
   /** Fails the writes whose deadline has passed or whose caller has disconnected. */
   expire(now: Instant): void {
     if (this.length === 0) return;
-    const isOver = ({ call }: Waiting): boolean =>
+    const isExpired = ({ call }: Waiting): boolean =>
       call.deadline <= now || call.isWanted?.() === false;
-    for (const { call, error } of this.#waiting.take(isOver)) call.respond({ ok: false, error });
+    for (const { call, error } of this.#waiting.take(isExpired)) call.respond({ ok: false, error });
   }
 }

@@ -304,10 +304,10 @@ export class ShardDriver {
     if (request.kind === "refused") return this.#settleRefused(request, call);
     if (request.kind === "load" || request.kind === "step") this.fastPath.mayBeAwaited = true;
     if (request.kind === "load") {
-      const isTaken = this.#loads.request(request, call);
+      const isAccepted = this.#loads.request(request, call);
       // An idle replica ticks too rarely for waiting requests.
       if (this.#loads.isAwaited) this.#options.dirty(this);
-      return isTaken;
+      return isAccepted;
     }
     if (request.kind === "fill") this.#loads.onLoadDone(request);
     // Replicas cannot advance their load stamps, so the next load would be rejected as well.
@@ -315,9 +315,9 @@ export class ShardDriver {
     if (request.kind === "set" && request.loadStamp !== undefined)
       this.fastPath.loadStamp(call.now);
     const admitted = this.#admit(request, call.now);
-    const isTaken = admitted !== undefined && this.#writes.run(admitted, call);
+    const isAccepted = admitted !== undefined && this.#writes.run(admitted, call);
     this.#waits.serve();
-    return isTaken;
+    return isAccepted;
   }
 
   /** Logs the links' delivery positions. Requires {@link mayServe}. */
@@ -392,7 +392,7 @@ export class ShardDriver {
   }
 
   /** Primary only. Whether the shard's history lacks a write that the session has seen. */
-  surelyLost(request: GetRequest): boolean {
+  isLossCertain(request: GetRequest): boolean {
     const isLost =
       this.hasLost(request) || Math.max(0, ...(request.seen ?? [])) > this.replica.last();
     // Only a serving primary can be certain: a deposed one may lack records that exist elsewhere ⚑.
@@ -576,7 +576,7 @@ export class ShardDriver {
     const shardTime = this.replica.shardTime(call.now);
     const hit = this.store.read(namespace.id, request.key, shardTime, this.#read);
     // ⚑ read-waits-for-copies
-    const need = this.#read.reveals;
+    const need = this.#read.dependsOn;
     return this.#responses.read(call, this.#replyTo(request, hit, call.now), need);
   }
 
@@ -590,8 +590,8 @@ export class ShardDriver {
   #list(request: ScanRequest, id: NamespaceId, shardTime: ShardTime, now: Instant): ScanReply {
     const looks = Math.min(request.looks, limits.scanLooksMax);
     const query = { ...request, looks };
-    const { entries, to, reveals } = this.store.keys(id, request.cursor, query, shardTime);
-    const { fence, slots } = this.#replyContext(now, reveals);
+    const { entries, to, dependsOn } = this.store.keys(id, request.cursor, query, shardTime);
+    const { fence, slots } = this.#replyContext(now, dependsOn);
     return { kind: "scan", fence, entries, cursor: to, slots };
   }
 
@@ -599,7 +599,7 @@ export class ShardDriver {
   #readInStep(request: StepRequest, shardTime: ShardTime, now: Instant): StepReply | undefined {
     const evaluation = this.store.evaluate(request, { now: shardTime, last: this.replica.last() });
     if (evaluation.kind !== "answer") return undefined;
-    const reply = replyTo(request, evaluation, this.#replyContext(now, evaluation.reveals));
+    const reply = replyTo(request, evaluation, this.#replyContext(now, evaluation.dependsOn));
     return reply.kind === "step" ? reply : undefined;
   }
 

@@ -75,7 +75,7 @@ export class ShardFlushes {
       this.#ready.delete(queue);
       const isFence = flush.fence !== undefined;
       const ended = (end: FlushEnd, at: Instant): void => {
-        this.#ended({ id, queue, batch, isFence }, end, at);
+        this.#onFlushDone({ id, queue, batch, isFence }, end, at);
       };
       ready.push({ ...flush, batch, ended });
     }
@@ -96,7 +96,7 @@ export class ShardFlushes {
     const items: RefusedReply["items"][number][] = [];
     const dropped: Pick<DirtyItem, "key" | "version">[] = [];
     const time = replica.shardTime(now);
-    for (const item of key === undefined ? store.dirty(id) : this.#named(id, key)) {
+    for (const item of key === undefined ? store.dirty(id) : this.#dirtyItemsOf(id, key)) {
       const message = queue.refusalOf(item);
       if (message === undefined) continue;
       if (items.length >= limits.flushItemsMax) break;
@@ -127,7 +127,7 @@ export class ShardFlushes {
     });
   }
 
-  #named(id: NamespaceId, key: Uint8Array): readonly DirtyItem[] {
+  #dirtyItemsOf(id: NamespaceId, key: Uint8Array): readonly DirtyItem[] {
     const item = this.#options.store.dirtyItem({ namespace: id, key });
     return item === undefined ? [] : [item];
   }
@@ -159,7 +159,7 @@ export class ShardFlushes {
     this.#ready.set(queue, { namespace, rows, fence: isFenced ? undefined : slots() });
   }
 
-  #ended(
+  #onFlushDone(
     flush: {
       readonly id: NamespaceId;
       readonly queue: FlushQueue;

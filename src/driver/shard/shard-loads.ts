@@ -209,7 +209,7 @@ export class ShardLoads {
       const [first] = queue;
       if (first === undefined) continue;
       const isAwaited = this.#originOf(first.request)?.isAwaited(this.#addressAt(hash));
-      if (isAwaited !== true && !this.#isTaken(first.request, now)) this.#wake(hash);
+      if (isAwaited !== true && !this.#isLeased(first.request, now)) this.#wake(hash);
     }
   }
 
@@ -246,16 +246,16 @@ export class ShardLoads {
     const time = replica.shardTime(now);
     const outcome = this.#lookUp(request, id, time);
     // ⚑ fill-waits-for-copies
-    const need = read.reveals;
+    const need = read.dependsOn;
     const { expiresAt } = read;
     const name = { namespace: id, key: request.key };
     const reply = this.#replyTo(request, outcome, now);
-    const wants =
+    const wantsLease =
       request.lease !== "none" &&
       (outcome === "miss" ||
         (outcome === "stale" && request.lease === "if-miss-or-stale") ||
         (outcome === "hit" && store.refreshDue(name, time, expiresAt)));
-    if (!wants) return { kind: "answer", reply, need };
+    if (!wantsLease) return { kind: "answer", reply, need };
     const origin = this.#options.origins.of(id);
     const leaseMs = Math.min(request.leaseMs, origin?.timeoutMs ?? request.leaseMs);
     const right = store.loadRight(name, time, leaseMs);
@@ -265,8 +265,8 @@ export class ShardLoads {
       // The lease's time starts when the caller receives it.
       const until = after(now, 2 * limits.loadLeaseMsMax);
       origin?.begin(this.#nameOf(request, stamp), this.#addressOf(request), until, now);
-      const leading = { lease: { stamp, leaseMs }, ...reply, loadStamp: stamp };
-      return { kind: "answer", reply: leading, need, given: { request, lease: stamp, origin } };
+      const leased = { lease: { stamp, leaseMs }, ...reply, loadStamp: stamp };
+      return { kind: "answer", reply: leased, need, given: { request, lease: stamp, origin } };
     }
     const isMissing = outcome === "miss" || (outcome === "stale" && !request.acceptStale);
     if (right.kind === "taken" && isMissing && mayWait) return { kind: "wait" };
@@ -280,10 +280,10 @@ export class ShardLoads {
   #lookUp({ key, lease, acceptStale }: LoadRequest, id: NamespaceId, time: ShardTime): LoadOutcome {
     const { store, read } = this.#options;
     if (store.read(id, key, time, read)) return "hit";
-    const revealed = read.reveals;
+    const revealed = read.dependsOn;
     const acceptsStale = acceptStale || lease === "if-miss-or-stale";
     const outcome = store.readStale(id, key, time, read, acceptsStale);
-    if (read.reveals < revealed) read.reveals = revealed;
+    if (read.dependsOn < revealed) read.dependsOn = revealed;
     return outcome;
   }
 
@@ -297,13 +297,13 @@ export class ShardLoads {
     if (decision.kind === "answer") {
       const { reply, need, given } = decision;
       if (given === undefined) return this.#options.answer(call, reply, need);
-      const isAnswered = this.#options.answer(
+      const hasResponded = this.#options.answer(
         this.#startOnDelivery(call, given, reply),
         reply,
         need,
       );
-      if (!isAnswered) this.#revoke(given, call.now);
-      return isAnswered;
+      if (!hasResponded) this.#revoke(given, call.now);
+      return hasResponded;
     }
     call.respond({ ok: false, error: decision.error });
     return true;
@@ -386,7 +386,7 @@ export class ShardLoads {
   /** Retries waiters in order, until one has to keep waiting. */
   #serve(hash: number, now: Instant): void {
     const queue = this.#queues.get(hash);
-    if (queue !== undefined) this.#remove(hash, queue, queue.filter(isGone));
+    if (queue !== undefined) this.#remove(hash, queue, queue.filter(isDisconnected));
     let extraLoaders = this.#extraLoadersMax(hash);
     for (let first = queue?.[0]; queue && first !== undefined; first = queue[0]) {
       const { request } = first;
@@ -399,8 +399,8 @@ export class ShardLoads {
       if (!mayWait && decision.kind === "answer" && loadsWithoutLease(decision.reply))
         extraLoaders--;
       // All callers that wait for the same value share one copy of it.
-      const isForAll = decision.kind === "answer" && isFresh(decision.reply);
-      const served = isForAll ? queue.filter((one) => isSameKey(one.request, request)) : [first];
+      const isShared = decision.kind === "answer" && isFresh(decision.reply);
+      const served = isShared ? queue.filter((one) => isSameKey(one.request, request)) : [first];
       this.#remove(hash, queue, served);
       this.#respondToAll(decision, served, now);
     }
@@ -422,8 +422,8 @@ export class ShardLoads {
 
   #stillLoading(request: LoadRequest, call: ShardCall): void {
     const { read, reply, answer } = this.#options;
-    read.reveals = 0 as Sequence;
-    const originBusy = this.#originOf(request) !== undefined && !this.#isTaken(request, call.now);
+    read.dependsOn = 0 as Sequence;
+    const originBusy = this.#originOf(request) !== undefined && !this.#isLeased(request, call.now);
     const answered = reply(request, false, call.now);
     const loading: GetReply = { ...answered, status: "LOADING", originBusy };
     if (!answer(call, loading, 0)) call.respond({ ok: false, error: primaryChangedError() });
@@ -441,7 +441,7 @@ export class ShardLoads {
     for (const _ of gone) this.#options.waiters.leave();
   }
 
-  #isTaken({ namespace, key }: LoadRequest, now: Instant): boolean {
+  #isLeased({ namespace, key }: LoadRequest, now: Instant): boolean {
     const { store, replica } = this.#options;
     const id = store.resolve(namespace)?.id;
     if (id === undefined) return false;
@@ -479,7 +479,7 @@ function endOf(loaded: Loaded): LoadEnd {
 }
 
 /** Whether the caller has disconnected. */
-function isGone({ call }: Waiting): boolean {
+function isDisconnected({ call }: Waiting): boolean {
   return call.isWanted?.() === false;
 }
 

@@ -4,7 +4,7 @@
 import type { Instant } from "../../base/time.js";
 import type { DataReply } from "../../model/data-request.js";
 import type { Replica } from "../../replication/replica.js";
-import { HeldReplies, type HeldReply, type Waiter, type WritePromise } from "./held-replies.js";
+import { type AckRequirement, HeldReplies, type HeldReply, type Waiter } from "./held-replies.js";
 import { indeterminate, overloaded } from "./refusals.js";
 import type { ReplicaRequirements } from "./replica-requirements.js";
 import { refuse, type ShardCall } from "./shard-call.js";
@@ -71,7 +71,7 @@ export class ShardResponses {
     call: ShardCall,
     reply: () => DataReply,
     need: number,
-    promise: WritePromise | undefined,
+    promise: AckRequirement | undefined,
   ): void {
     const waiter: Waiter = {
       release: () => call.respond({ ok: true, reply: reply() }),

@@ -2,7 +2,7 @@
 // map changes, runs their timers, and sends their messages in one batch per peer.
 
 import { assert } from "../../base/assert.js";
-import { after, type Duration, type Instant, isSameBeat, longAgo } from "../../base/time.js";
+import { after, type Duration, type Instant, isSameInterval, longAgo } from "../../base/time.js";
 import { WorkList } from "../../base/work-list.js";
 import type { SealedReplicas } from "../../control/commands/command.js";
 import type {
@@ -84,7 +84,7 @@ export type ShardTableOptions = ReplicaReportsOptions & {
 const lateTickMs = 25;
 
 /** The tick interval of idle replicas, whose expired items and heartbeats can wait. */
-const pauseMs = contactMs / 2;
+const idleTickMs = contactMs / 2;
 
 /** A sealed replica: the summary that the next process registers, and its contents in parts. */
 export type SealedShard = {
@@ -206,9 +206,9 @@ export class ShardTable {
       for (const driver of this.#drivers.values()) driver.changeSettings(next.settings);
     }
     if (next.namespaces !== before.namespaces) this.#options.origins.reconfigure(next, now);
-    const follow = (): void => this.#applyMap(next, before, now);
-    if (this.#changesEpochs(next)) this.room.reassign(follow, now, this.#awaited.size > 0);
-    else follow();
+    const applyMap = (): void => this.#applyMap(next, before, now);
+    if (this.#changesEpochs(next)) this.room.reassign(applyMap, now, this.#awaited.size > 0);
+    else applyMap();
     this.memory.configure(next);
     if (next.namespaces !== before.namespaces) this.#recordNamespaces(before.namespaces);
     if (next.nodes !== before.nodes) this.#forgetRemoved(next);
@@ -224,7 +224,7 @@ export class ShardTable {
     // ⚑ fork-before-map
     if (next.shards !== before.shards) this.#forkAll(next);
     for (const shard of next.shards) {
-      if (before.shards[shard.id] !== shard || !this.#knows(shard)) {
+      if (before.shards[shard.id] !== shard || !this.#isConfigured(shard)) {
         this.#configure(shard, next, now);
       }
     }
@@ -236,7 +236,7 @@ export class ShardTable {
     for (const shard of recoveries.isBusy ? state.shards : []) {
       if (!recoveries.isSourceOf(shard)) continue;
       this.#awaited.delete(shard.id);
-      this.#dropRead(shard.id);
+      this.#abandonRestore(shard.id);
       this.#drop(shard.id);
       const { store, time, inheritance } = recoveries.adopt(shard);
       this.#open(store, state, { recovered: { time, now }, inheritance });
@@ -377,7 +377,7 @@ export class ShardTable {
 
   /** Whether even idle replicas need this tick. Runs in constant time. */
   #areAllDue(now: Instant): boolean {
-    if (!isSameBeat(this.#allTickedAt, now, pauseMs) || this.room.isBusy) return true;
+    if (!isSameInterval(this.#allTickedAt, now, idleTickMs) || this.room.isBusy) return true;
     if (this.#dropAt.size > 0) return true;
     return this.#contacts.isResponseOverdue(now, this.#state.settings.heartbeatMs);
   }
@@ -483,11 +483,11 @@ export class ShardTable {
     this.journals.stop();
     this.#drivers.clear();
     this.#fastPaths.length = 0;
-    for (const shard of this.#reading) this.#dropRead(shard);
+    for (const shard of this.#reading) this.#abandonRestore(shard);
   }
 
   /** Abandons a replica that is being loaded from disk. */
-  #dropRead(shard: ShardId): void {
+  #abandonRestore(shard: ShardId): void {
     if (this.#reading.delete(shard)) this.#options.engine.drop(shard);
   }
 
@@ -501,7 +501,7 @@ export class ShardTable {
     return overloaded;
   }
 
-  #knows(shard: Shard): boolean {
+  #isConfigured(shard: Shard): boolean {
     const record = this.#drivers.get(shard.id)?.record;
     return record === shard || (record === undefined && !this.#holds(shard));
   }
@@ -535,7 +535,7 @@ export class ShardTable {
     for (const [shard, epoch] of this.#awaited) {
       if (!isReplaced(epoch, state.shards[shard])) continue;
       this.#awaited.delete(shard);
-      this.#dropRead(shard);
+      this.#abandonRestore(shard);
     }
     const replaced = [...this.#drivers.values()].filter(({ record, shard }) => {
       // ⚑ replaced-copy-goes

@@ -83,15 +83,15 @@ export class ShardWaits {
     const original = this.#retrying ?? this.#takeOriginal(request, hashes);
     const since = original?.since ?? after(call.now, -(request.waitedMs ?? 0));
     const until = after(call.now, Math.min(request.waitMs ?? 0, msMax ?? Number.POSITIVE_INFINITY));
-    const one = { request, call, line, nextLine, hashes, since, until };
-    this.#latest = one;
-    this.#all.add(one);
+    const waiter = { request, call, line, nextLine, hashes, since, until };
+    this.#latest = waiter;
+    this.#all.add(waiter);
     for (const hash of hashes) {
       const queue = this.#queues.get(hash) ?? [];
       let at = queue.length;
       // ⚑ first-come-first-served
       while (at > 0 && this.#isBehind(queue[at - 1], since)) at--;
-      queue.splice(at, 0, one);
+      queue.splice(at, 0, waiter);
       this.#queues.set(hash, queue);
     }
   }
@@ -102,7 +102,9 @@ export class ShardWaits {
     hashes: readonly number[],
   ): Waiting | undefined {
     if (identity === undefined || waitedMs === undefined) return undefined;
-    const original = this.#queues.get(hashes[0] ?? 0)?.find((one) => hasIdentity(one, identity));
+    const original = this.#queues
+      .get(hashes[0] ?? 0)
+      ?.find((waiter) => hasIdentity(waiter, identity));
     if (original === undefined) return undefined;
     this.#remove(original);
     original.call.respond({ ok: false, error: primaryChangedError() });
@@ -147,10 +149,10 @@ export class ShardWaits {
 
   /** Ends the wait of a caller that has disconnected. */
   end(identity: StepIdentity): void {
-    for (const one of this.#all) {
-      if (!hasIdentity(one, identity)) continue;
-      this.#remove(one);
-      one.call.respond({ ok: false, error: primaryChangedError() });
+    for (const waiter of this.#all) {
+      if (!hasIdentity(waiter, identity)) continue;
+      this.#remove(waiter);
+      waiter.call.respond({ ok: false, error: primaryChangedError() });
     }
   }
 
@@ -158,22 +160,26 @@ export class ShardWaits {
   tick(now: Instant): void {
     this.#now = now;
     if (this.#unserved.size > 0) this.#serveSlice(true);
-    for (const one of this.#all) {
-      const isGone = hasLeft(one);
-      if (one.until > now && !isGone) continue;
+    for (const waiter of this.#all) {
+      const isGone = isDisconnected(waiter);
+      if (waiter.until > now && !isGone) continue;
       // A waiter that was woken before its timeout still runs in its slice.
-      if (!isGone && now < one.call.deadline && one.hashes.some((hash) => this.#unserved.has(hash)))
+      if (
+        !isGone &&
+        now < waiter.call.deadline &&
+        waiter.hashes.some((hash) => this.#unserved.has(hash))
+      )
         continue;
-      this.#remove(one);
-      if (isGone) one.call.respond({ ok: false, error: primaryChangedError() });
-      else this.#retry(one, 0);
+      this.#remove(waiter);
+      if (isGone) waiter.call.respond({ ok: false, error: primaryChangedError() });
+      else this.#retry(waiter, 0);
     }
   }
 
   /** Ends all waits, because the shard has moved. */
   demote(): void {
     const all = [...this.#all];
-    for (const one of all) this.#remove(one);
+    for (const waiter of all) this.#remove(waiter);
     this.#woken.clear();
     this.#unserved.clear();
     for (const { call } of all) call.respond({ ok: false, error: primaryChangedError() });
@@ -188,22 +194,22 @@ export class ShardWaits {
     /** Queues whose first waiter found nothing. */
     const empty = new Set<string>();
     let nextLine: string | undefined;
-    for (const [at, one] of queue.entries()) {
-      if (nextLine !== undefined && one.line !== nextLine) continue;
-      if (!this.#all.has(one) || empty.has(one.line)) continue;
+    for (const [at, waiter] of queue.entries()) {
+      if (nextLine !== undefined && waiter.line !== nextLine) continue;
+      if (!this.#all.has(waiter) || empty.has(waiter.line)) continue;
       if (this.#isSliceOver()) {
         this.#unserved.set(hash, queue.slice(at));
         return;
       }
-      this.#remove(one);
+      this.#remove(waiter);
       // ⚑ who-left-takes-nothing
-      if (hasLeft(one)) {
-        one.call.respond({ ok: false, error: primaryChangedError() });
+      if (isDisconnected(waiter)) {
+        waiter.call.respond({ ok: false, error: primaryChangedError() });
         continue;
       }
-      const isBack = this.#retry(one, Math.max(1, one.until - this.#now));
-      if (isBack && one.line !== "") empty.add(one.line);
-      if (isBack) nextLine = this.#latest?.nextLine;
+      const isBlocked = this.#retry(waiter, Math.max(1, waiter.until - this.#now));
+      if (isBlocked && waiter.line !== "") empty.add(waiter.line);
+      if (isBlocked) nextLine = this.#latest?.nextLine;
     }
   }
 
@@ -217,23 +223,23 @@ export class ShardWaits {
   }
 
   /** Retries a step. Returns whether it is still blocked. */
-  #retry(one: Waiting, waitMs: number): boolean {
-    const { request, call, since } = one;
+  #retry(waiter: Waiting, waitMs: number): boolean {
+    const { request, call, since } = waiter;
     const later = { ...call, now: this.#now };
     const waitedMs = Math.max(1, this.#now - since);
-    this.#retrying = one;
-    const isTaken = this.#options.run({ ...request, waitMs, waitedMs }, later);
+    this.#retrying = waiter;
+    const isAccepted = this.#options.run({ ...request, waitMs, waitedMs }, later);
     this.#retrying = undefined;
-    if (!isTaken) call.respond({ ok: false, error: primaryChangedError() });
+    if (!isAccepted) call.respond({ ok: false, error: primaryChangedError() });
     return this.#latest?.call === later;
   }
 
-  #remove(one: Waiting): void {
-    if (!this.#all.delete(one)) return;
+  #remove(waiter: Waiting): void {
+    if (!this.#all.delete(waiter)) return;
     this.#options.waiters.leave();
-    for (const hash of one.hashes) {
+    for (const hash of waiter.hashes) {
       const queue = this.#queues.get(hash) ?? [];
-      const at = queue.indexOf(one);
+      const at = queue.indexOf(waiter);
       if (at >= 0) queue.splice(at, 1);
       if (queue.length === 0) this.#queues.delete(hash);
     }
@@ -244,6 +250,6 @@ function hasIdentity({ request }: Waiting, { clientId, requestSeq }: StepIdentit
   return request.identity?.requestSeq === requestSeq && request.identity.clientId === clientId;
 }
 
-function hasLeft({ call }: Waiting): boolean {
+function isDisconnected({ call }: Waiting): boolean {
   return call.isWanted?.() === false;
 }

@@ -18,11 +18,11 @@ import type { Replica } from "../../replication/replica.js";
 import type { KeyUses } from "../hot-keys/key-uses.js";
 import type { Cause } from "./link-records.js";
 import type { LongSteps } from "./long-steps.js";
-import { indeterminate, lapsed, overloaded } from "./refusals.js";
+import { indeterminate, leaseExpired, overloaded } from "./refusals.js";
 import {
   isEmptyStep,
   type ReplicaRequirements,
-  readBy,
+  readDependency,
   waitsForPrimaryOnly,
 } from "./replica-requirements.js";
 import { hasLargeResult, type ReplyContext, replyTo } from "./replies.js";
@@ -116,8 +116,8 @@ export class ShardWrites {
     const error = new CacheError(evaluation.code, evaluation.message);
     if (evaluation.isEarly) {
       dirty();
-      const again = (later: ShardCall): boolean => driver.execute(request, later);
-      if (node.roomWaits.add({ call, bytes: valueBytesOf(request), error, again })) return true;
+      const retry = (later: ShardCall): boolean => driver.execute(request, later);
+      if (node.roomWaits.add({ call, bytes: valueBytesOf(request), error, retry })) return true;
     }
     return refuse(call, error);
   }
@@ -173,7 +173,7 @@ export class ShardWrites {
     const sequence =
       evaluation.kind === "apply"
         ? this.#apply(request, evaluation, call, minInSync)
-        : (this.#blocker(minInSync) ?? evaluation.reveals);
+        : (this.#blocker(minInSync) ?? evaluation.dependsOn);
     if (sequence === undefined) return true;
     if (typeof sequence !== "number") {
       // Never tell a retry that the write did not happen: the first attempt may have succeeded.
@@ -181,14 +181,14 @@ export class ShardWrites {
       return refuse(call, repeated ? indeterminate(sequence.message) : sequence);
     }
     // ⚑ ack-needs-copies
-    const need = insync ? sequence : readBy(evaluation);
+    const need = insync ? sequence : readDependency(evaluation);
     const reply = (): DataReply => replyTo(request, evaluation, replyContext(call.now, sequence));
     // No other node could replay this reply, so it waits for the lease to be renewed.
     // ⚑ large-reply-awaits-lease
     const awaitsLease = hasLargeResult(evaluation) && !driver.mayServe();
     if (need <= replica.acked() && !awaitsLease) {
       if (driver.mayServe()) call.respond({ ok: true, reply: reply() });
-      else call.respond({ ok: false, error: lapsed() });
+      else call.respond({ ok: false, error: leaseExpired() });
       return true;
     }
     // The changes that it reveals may have been sent long ago.

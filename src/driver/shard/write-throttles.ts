@@ -222,9 +222,9 @@ export class WriteThrottles {
     const { request, call } = next;
     this.#count(lane, request, -1);
     this.#resumed = { ...call, now };
-    const isTaken = primary.execute(request, this.#resumed);
+    const isAccepted = primary.execute(request, this.#resumed);
     this.#resumed = undefined;
-    if (!isTaken) refuse(call, primaryChanged());
+    if (!isAccepted) refuse(call, primaryChanged());
   }
 
   #count({ keys }: Lane, request: MutationRequest, sign: 1 | -1): void {

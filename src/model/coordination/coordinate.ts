@@ -20,11 +20,11 @@ import { limits } from "../limits.js";
 import type { PlainItems, StepItems, StepPayload, StepProgram } from "../step.js";
 import {
   decide,
-  free,
   type LockRequest,
   type LockState,
   lockState,
   positionOf,
+  unlocked,
 } from "./lock-queue.js";
 import { type Limit, passedMarks, take } from "./sliding-window.js";
 
@@ -102,16 +102,16 @@ type LockFields = {
   readonly placeMs: number;
 };
 
-const wants = ["take", "renew", "leave"] as const;
+const lockActions = ["take", "renew", "leave"] as const;
 
 /** Validates and builds a lock request. @throws {CacheError} INVALID_ARGUMENT */
 export function lockQuery({ owner, want, ttlMs, placeMs }: LockFields): CoordinationRequest {
   assertValid(numberProblem("the length of owner", owner.length, 1, limits.clientIdMax));
-  assertValid(numberProblem("want", want, 0, wants.length - 1));
-  const wanted = wants[want] ?? "leave";
-  assertValid(numberProblem("ttl_ms", ttlMs, wanted === "leave" ? 0 : 1, limits.ttlMsMax));
+  assertValid(numberProblem("want", want, 0, lockActions.length - 1));
+  const action = lockActions[want] ?? "leave";
+  assertValid(numberProblem("ttl_ms", ttlMs, action === "leave" ? 0 : 1, limits.ttlMsMax));
   assertValid(numberProblem("place_ms", placeMs, 0, limits.loadWaitMsMax));
-  return { kind: "lock", owner, want: wanted, ttlMs, placeMs };
+  return { kind: "lock", owner, want: action, ttlMs, placeMs };
 }
 
 /** The data request for a lock or rate limit operation on one item. */
@@ -190,7 +190,7 @@ export function coordinate(call: Uint8Array, items: CoordinationItems): Uint8Arr
   }
   const blocker = requested.want === "take" ? lockBlocker(items.namespace) : undefined;
   if (blocker !== undefined) throw blocker;
-  return lock(value?.kind === "lock" ? value.state : free, requested, items);
+  return lock(value?.kind === "lock" ? value.state : unlocked, requested, items);
 }
 
 function lock(before: LockState, requested: LockRequest, items: CoordinationItems): Uint8Array {
@@ -217,7 +217,7 @@ function lock(before: LockState, requested: LockRequest, items: CoordinationItem
   if (state !== undefined) {
     const { holder, waiting, gone } = state;
     const ends = [waiting.lastExpiry, holder?.until ?? 0, ...gone.map(({ until }) => until)];
-    keep(items, { kind: "lock", state }, Math.max(...ends));
+    storeUntil(items, { kind: "lock", state }, Math.max(...ends));
   }
   return responses.encode({ kind: "lock", fenceToken: fence, ahead, heldMs });
 }
@@ -238,7 +238,7 @@ function limit(before: Windows, request: Limit, items: PlainItems): Uint8Array {
       );
     }
     const windows = [...others, { periodMs, marks }];
-    keep(items, { kind: "limit", windows }, Math.max(...windows.map(endOf)));
+    storeUntil(items, { kind: "limit", windows }, Math.max(...windows.map(endOf)));
   }
   return responses.encode({ kind: "limit", ...result });
 }
@@ -247,7 +247,7 @@ function limit(before: Windows, request: Limit, items: PlainItems): Uint8Array {
  * Writes the item so that it lasts until the given time, despite the namespace's TTL jitter.
  * @throws {CacheError} INVALID_ARGUMENT when the namespace does not allow such a long TTL
  */
-function keep(items: PlainItems, value: ValueOf<typeof stored>, until: number): void {
+function storeUntil(items: PlainItems, value: ValueOf<typeof stored>, until: number): void {
   const { name, config } = items.namespace;
   const share = 1 - config.ttlJitterPct / 100;
   const ttl = Math.max(1, Math.ceil((until - items.now) / share));
@@ -281,8 +281,8 @@ function lockBlocker({ name, config }: PlainItems["namespace"]): CacheError | un
   // ⚑ locks-are-never-evicted
   const mayEvict = eviction !== "none";
   // ⚑ locks-have-copies
-  const isAlone = writeConcern !== "insync" || minInSync < 2;
-  if (!mayEvict && !isAlone) return undefined;
+  const isUnreplicated = writeConcern !== "insync" || minInSync < 2;
+  if (!mayEvict && !isUnreplicated) return undefined;
   const why = mayEvict ? "may evict a lock" : "could lose a lock in a failover";
   const settings = "eviction=none write_concern=insync min_in_sync=2";
   const text = `namespace ${name} ${why}; run: cachectl namespace set ${name} ${settings}`;

@@ -26,7 +26,7 @@ export const lockState = struct({
 });
 export type LockState = ValueOf<typeof lockState>;
 
-export const free: LockState = { holder: undefined, waiting: LockWaiters.none, gone: [] };
+export const unlocked: LockState = { holder: undefined, waiting: LockWaiters.none, gone: [] };
 
 /** The retention time and maximum number of `gone` entries. */
 const goneMs = 5000;
@@ -73,7 +73,7 @@ export function decide(
 ): LockResponse {
   const { owner, want } = request;
   const { holder, waiting, gone } = unexpired(before, now);
-  if (want === "leave") return left({ holder, waiting, gone }, request, now);
+  if (want === "leave") return release({ holder, waiting, gone }, request, now);
   const until = Math.floor(now + request.ttlMs);
   if (holder?.owner === owner) {
     const state = { holder: { ...holder, until }, waiting, gone };
@@ -93,7 +93,12 @@ export function decide(
     const state = { holder: { owner, fence: nextFence, until }, waiting: others, gone };
     return { fence: nextFence, ahead, heldMs: request.ttlMs, state };
   }
-  return { fence: 0, ahead, heldMs, state: queued({ holder, waiting, gone }, request, index, now) };
+  return {
+    fence: 0,
+    ahead,
+    heldMs,
+    state: enqueue({ holder, waiting, gone }, request, index, now),
+  };
 }
 
 /** A caller's position in the queue, and how long it can block there. */
@@ -142,7 +147,7 @@ function unexpired({ holder, waiting, gone }: LockState, now: number): LockState
   };
 }
 
-function left(
+function release(
   { holder, waiting, gone }: LockState,
   { owner, ttlMs }: LockRequest,
   now: number,
@@ -159,7 +164,7 @@ function left(
 }
 
 /** Returns the queue with the caller added; undefined if its entry needs no renewal yet. */
-function queued(
+function enqueue(
   { holder, waiting, gone }: LockState,
   { owner, placeMs }: LockRequest,
   index: number,

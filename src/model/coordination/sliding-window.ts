@@ -24,7 +24,7 @@ export type Limit = {
   readonly cost: number;
 };
 
-export type Taken = {
+export type LimitResult = {
   readonly allowed: boolean;
   readonly remaining: number;
   /** Milliseconds until the requested units are available; 0 if they were granted. */
@@ -36,7 +36,11 @@ export type Taken = {
 };
 
 /** @throws {CacheError} INVALID_ARGUMENT when the cost exceeds the limit */
-export function take(before: PassedMarks, { max, periodMs, cost }: Limit, now: number): Taken {
+export function take(
+  before: PassedMarks,
+  { max, periodMs, cost }: Limit,
+  now: number,
+): LimitResult {
   if (cost > max) {
     throw new CacheError("INVALID_ARGUMENT", `cost ${cost} exceeds the rate limit's max of ${max}`);
   }
@@ -45,19 +49,21 @@ export function take(before: PassedMarks, { max, periodMs, cost }: Limit, now: n
   const used = marks.reduce((sum, { count }) => sum + count, 0);
   const allowed = used + cost <= max;
   const isTaken = allowed && cost > 0;
-  const after = isTaken ? joined([...marks, { at: Math.ceil(now), count: cost }], periodMs) : marks;
+  const after = isTaken
+    ? mergeMarks([...marks, { at: Math.ceil(now), count: cost }], periodMs)
+    : marks;
   const last = after.at(-1);
   return {
     allowed,
     remaining: Math.max(0, max - used - (isTaken ? cost : 0)),
-    retryAfterMs: allowed ? 0 : freeIn(marks, used + cost - max, now - periodMs),
+    retryAfterMs: allowed ? 0 : msUntilFree(marks, used + cost - max, now - periodMs),
     resetMs: last === undefined ? 0 : Math.ceil(last.at + periodMs - now),
     marks: isTaken ? after : undefined,
   };
 }
 
 /** Milliseconds until this many units are free. @param since marks up to this time have expired */
-function freeIn(marks: PassedMarks, missing: number, since: number): number {
+function msUntilFree(marks: PassedMarks, missing: number, since: number): number {
   let freed = 0;
   for (const { at, count } of marks) {
     freed += count;
@@ -66,17 +72,18 @@ function freeIn(marks: PassedMarks, missing: number, since: number): number {
   return 0;
 }
 
-function joined(marks: PassedMarks, periodMs: number): PassedMarks {
+function mergeMarks(marks: PassedMarks, periodMs: number): PassedMarks {
   if (marks.length <= marksMax) return marks;
-  const whole: { at: number; count: number }[] = [];
-  const part = periodMs / marksMax;
+  const merged: { at: number; count: number }[] = [];
+  const bucketMs = periodMs / marksMax;
   for (const { at, count } of marks) {
-    const last = whole.at(-1);
+    const last = merged.at(-1);
     // ⚑ joined-marks-count-longer
-    if (last !== undefined && Math.floor(last.at / part) === Math.floor(at / part)) last.at = at;
-    else whole.push({ at, count: 0 });
-    const present = whole.at(-1);
+    if (last !== undefined && Math.floor(last.at / bucketMs) === Math.floor(at / bucketMs))
+      last.at = at;
+    else merged.push({ at, count: 0 });
+    const present = merged.at(-1);
     if (present !== undefined) present.count += count;
   }
-  return whole;
+  return merged;
 }

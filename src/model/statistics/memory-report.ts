@@ -120,24 +120,24 @@ export function savedPartOf(advice: MemoryAdvice): number {
 }
 
 /** Removes the namespaces that a user may not see. */
-export function seenBy<Report extends Pick<MemoryReport, "namespaces" | "advice">>(
+export function visibleReport<Report extends Pick<MemoryReport, "namespaces" | "advice">>(
   report: Report,
-  sees: (namespace: string) => boolean,
+  canSee: (namespace: string) => boolean,
 ): Report {
   return {
     ...report,
-    namespaces: report.namespaces.filter(({ namespace }) => sees(namespace)),
-    advice: report.advice.filter(({ from, to }) => sees(from) && sees(to)),
+    namespaces: report.namespaces.filter(({ namespace }) => canSee(namespace)),
+    advice: report.advice.filter(({ from, to }) => canSee(from) && canSee(to)),
   };
 }
 
 /** Removes the keys and tags of the namespaces whose items a user may not read. */
-export function readBy<Report extends Pick<MemoryReport, "namespaces">>(
+export function redactedReport<Report extends Pick<MemoryReport, "namespaces">>(
   report: Report,
-  reads: (namespace: string) => boolean,
+  canRead: (namespace: string) => boolean,
 ): Report {
   const namespaces = report.namespaces.map((one) => {
-    if (one.contents === undefined || reads(one.namespace)) return one;
+    if (one.contents === undefined || canRead(one.namespace)) return one;
     return { ...one, contents: { ...one.contents, prefixes: [], tags: [], largest: [] } };
   });
   return { ...report, namespaces };

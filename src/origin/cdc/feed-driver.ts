@@ -39,7 +39,7 @@ const replicaRetryMs = 500;
 const confirmMs = 200;
 /** The ping interval, and the idle time after which another connection checks on the database. */
 const pingMs = 1000;
-const silenceMsMax = 5000;
+const idleMsMax = 5000;
 const responseMsMax = 5000;
 
 export class FeedDriver {
@@ -138,8 +138,8 @@ export class FeedDriver {
   }
 
   #begin(what: "look" | "count" | "ask"): void {
-    const works = { look: this.#check, count: this.#count, ask: this.#checkLiveness };
-    works[what].call(this).catch((error: unknown) => this.fail(error));
+    const tasks = { look: this.#pollSnapshot, count: this.#count, ask: this.#checkLiveness };
+    tasks[what].call(this).catch((error: unknown) => this.fail(error));
   }
 
   /**
@@ -147,8 +147,8 @@ export class FeedDriver {
    * and ignores pings. A new connection would begin with the same transaction again.
    */
   async #checkLiveness(): Promise<void> {
-    const late = this.#pause(responseMsMax).then(() => false);
-    const isServed = await Promise.race([this.#ports.isServed(), late]);
+    const timeout = this.#pause(responseMsMax).then(() => false);
+    const isServed = await Promise.race([this.#ports.isServed(), timeout]);
     if (!isServed) throw new Error("the database dropped the replication stream");
   }
 
@@ -162,7 +162,7 @@ export class FeedDriver {
     this.#feed.setItemCount(namespace, items);
   }
 
-  async #check(): Promise<void> {
+  async #pollSnapshot(): Promise<void> {
     if (this.#isPolling) return;
     this.#isPolling = true;
     for (let pauseMs = pollMsMin; this.#feed.awaitsSnapshot; ) {
@@ -200,7 +200,7 @@ export class FeedDriver {
     const now = performance.now();
     // Nothing is received while reading is paused.
     if (this.#isPaused) this.#lastContactAt = now;
-    if (now - this.#lastContactAt > silenceMsMax) {
+    if (now - this.#lastContactAt > idleMsMax) {
       this.#lastContactAt = now;
       this.#begin("ask");
     }

@@ -115,9 +115,9 @@ export class Invalidations {
       else existing.push(name);
     }
     for (const [node, all] of byNode) {
-      const way = `${kind} ${namespace} ${node}`;
-      const lane = this.#lanes.get(way) ?? newLane();
-      this.#lanes.set(way, lane);
+      const laneKey = `${kind} ${namespace} ${node}`;
+      const lane = this.#lanes.get(laneKey) ?? newLane();
+      this.#lanes.set(laneKey, lane);
       for (let at = 0; at === 0 || at < all.length; at += namesMin) {
         job.open++;
         lane.waiting.push({ job, namespace, kind, names: all.slice(at, at + namesMin) });
@@ -182,10 +182,10 @@ export class Invalidations {
   async #invalidate(
     { namespace: name, kind }: Part,
     names: readonly string[],
-    terms: { readonly signal: AbortSignal; readonly timeoutMs: number },
+    callOptions: { readonly signal: AbortSignal; readonly timeoutMs: number },
   ): Promise<void> {
     // Each region has its own origin worker, which knows when its replicas have the change.
-    const options = { ...terms, local: true };
+    const options = { ...callOptions, local: true };
     const namespace = this.#cache.namespace(name);
     // Do not use deletes: with write_through, they would delete the rows.
     if (kind === "keys") await namespace.invalidateKeys(names, options);

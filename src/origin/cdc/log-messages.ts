@@ -69,14 +69,20 @@ function newTable(): LoggedTable {
 const all: ReadonlySet<string> = new Set();
 
 /** The first bytes of messages that describe one row: insert, update and delete. */
-const ofRows: ReadonlySet<number | undefined> = new Set([..."IUD"].map((c) => c.charCodeAt(0)));
+const rowMessageTypes: ReadonlySet<number | undefined> = new Set(
+  [..."IUD"].map((c) => c.charCodeAt(0)),
+);
 
 /**
  * Checks whether decoding can be skipped, because the table is unmapped or its namespaces are fully
  * invalidated. If so, returns the number of changed rows in mapped tables, else undefined.
  */
-export function skipped(feed: ChangeFeed, tables: LoggedTables, bytes: Buffer): number | undefined {
-  if (!ofRows.has(bytes[0])) return undefined;
+export function skippedRows(
+  feed: ChangeFeed,
+  tables: LoggedTables,
+  bytes: Buffer,
+): number | undefined {
+  if (!rowMessageTypes.has(bytes[0])) return undefined;
   const table = tables.get(bytes.readUInt32BE(1));
   if (table === undefined) return 0;
   if (!table.mappings.every(({ namespace }) => feed.isCovered(namespace))) return undefined;

@@ -15,7 +15,7 @@ import { inspect } from "../catalogue.js";
 import type { OriginSettings } from "../origin-options.js";
 import { decodeExactly } from "./exact-text.js";
 import { FeedDriver } from "./feed-driver.js";
-import { type LoggedTables, loggedTables, notifyFeed, skipped } from "./log-messages.js";
+import { type LoggedTables, loggedTables, notifyFeed, skippedRows } from "./log-messages.js";
 import { QueryInvalidator } from "./query-invalidator.js";
 import { replayedBy } from "./replicas.js";
 import { type OpenSlot, openSlot, slotError, sweepSlots } from "./slot.js";
@@ -61,7 +61,7 @@ export type LogStreamParts = {
 type CopyConnection = { readonly sendCopyFromChunk: (bytes: Buffer) => void };
 
 /** A placeholder, because the library requires a result for every message. */
-const nothing: Pgoutput.Message = { tag: "origin", originLsn: null, originName: "" };
+const placeholder: Pgoutput.Message = { tag: "origin", originLsn: null, originName: "" };
 /**
  * The idle timeout after which the database closes the connection, so that another worker can take
  * over a dead host's slot.
@@ -168,19 +168,19 @@ class LogStream {
     }
     const follower = new Follower({ protoVersion: 1, publicationNames: [settings.publication] });
     decodeExactly(follower);
-    const over = new AbortController();
+    const finished = new AbortController();
     try {
       await new Promise<void>((resolve, reject) => {
         this.#onStarted = (working) => void working.then(resolve, reject);
         const stop = (): void => (this.#driver === undefined ? resolve() : this.#driver.stop());
-        signal.addEventListener("abort", stop, { signal: over.signal });
+        signal.addEventListener("abort", stop, { signal: finished.signal });
         const ended = (): void => reject(new Error("the database closed the replication stream"));
         this.#service.subscribe(follower, "").then(ended, reject);
       });
     } catch (error) {
       throw slotError(error);
     } finally {
-      over.abort();
+      finished.abort();
       await this.#close();
     }
   }
@@ -273,11 +273,11 @@ class LogStream {
   #read(bytes: Buffer, decode: () => Pgoutput.Message): Pgoutput.Message {
     const feed = this.#feed;
     try {
-      const rows = feed && skipped(feed, this.#tables, bytes);
+      const rows = feed && skippedRows(feed, this.#tables, bytes);
       if (rows !== undefined) {
         this.#parts.onChanges(rows);
         this.#driver?.schedule();
-        return nothing;
+        return placeholder;
       }
       const message = decode();
       if (feed !== undefined) this.#parts.onChanges(notifyFeed(feed, this.#tables, message));
@@ -285,7 +285,7 @@ class LogStream {
       return message;
     } catch (error) {
       this.#driver?.fail(error);
-      return nothing;
+      return placeholder;
     }
   }
 
@@ -294,10 +294,10 @@ class LogStream {
     if (position > 0n && this.#watcher?.mayDiscardWal) this.#sendStatus(position, false);
   }
 
-  #sendStatus(confirmed: LogPosition | undefined, wantsAnswer: boolean): void {
+  #sendStatus(confirmed: LogPosition | undefined, wantsResponse: boolean): void {
     if (this.#service.isStop()) return;
     const connection = this.#client?.connection as unknown as CopyConnection | undefined;
-    const status = { received: this.#received, confirmed, wantsAnswer };
+    const status = { received: this.#received, confirmed, wantsResponse };
     for (const message of statusMessages(status)) connection?.sendCopyFromChunk(message);
   }
 
@@ -324,8 +324,8 @@ class LogStream {
     this.#driver?.stop();
     if (this.#parts.signal.aborted && this.#parts.keepsPosition()) await this.#handOverPosition();
     this.#socket?.resume();
-    const late = setTimeout(() => this.#socket?.destroy(), closeMs);
+    const timeout = setTimeout(() => this.#socket?.destroy(), closeMs);
     await this.#service.stop().catch(() => undefined);
-    clearTimeout(late);
+    clearTimeout(timeout);
   }
 }

@@ -12,7 +12,7 @@ import {
   nameOf,
   type SchemaSnapshot,
 } from "../../changes/schema-snapshot.js";
-import { type Database, databaseProblem, fix } from "../../postgres/database.js";
+import { checkHint, type Database, databaseProblem } from "../../postgres/database.js";
 import {
   type QueryBoard as Board,
   columnTag,
@@ -29,7 +29,7 @@ import {
   valueTag,
   wholeTag,
 } from "../../sdk/query-board.js";
-import { isAt, type OriginSettings } from "../origin-options.js";
+import { isSameTable, type OriginSettings } from "../origin-options.js";
 import { NewTables } from "./new-tables.js";
 import { type Relation, relationsOf, writersOf } from "./relations.js";
 import type { UnreadTables } from "./unread-tables.js";
@@ -157,7 +157,7 @@ export class QueryBoard {
 
   #isWanted(snapshot: SchemaSnapshot): boolean {
     const { queries = [] } = this.#parts.settings;
-    return queries === "all" || queries.some(isAt(snapshot));
+    return queries === "all" || queries.some(isSameTable(snapshot));
   }
 
   #columnsOf(table: string): TaggedColumn[] {
@@ -176,12 +176,12 @@ export class QueryBoard {
     const snapshots = new Map(wanted.map((one) => [tableName(one.schema, one.table), one]));
     this.#rebuildAt = undefined;
     for (const relation of relations) {
-      const { name, trouble = unlisted, view, changes } = relation;
+      const { name, problem = unlisted, view, changes } = relation;
       if (view !== undefined) views[name] = view;
       const snapshot = snapshots.get(name);
-      const gap = snapshot === undefined ? trouble : gapOf(snapshot);
+      const gap = snapshot === undefined ? problem : gapOf(snapshot);
       if (gap !== undefined || unread.stateOf(name) === "paused") uncached[name] = changes;
-      if (snapshot === undefined || gap !== undefined) tables[name] = gap ?? trouble;
+      if (snapshot === undefined || gap !== undefined) tables[name] = gap ?? problem;
       else tables[name] = settled.has(name) ? this.#entryOf(relation, snapshot, feed) : isNew;
     }
     const schemaVersion = hashOf([catalogue.text, views]);
@@ -231,7 +231,7 @@ function rejectedWritesIn({ tables }: Catalogue): string | undefined {
     parts.some(({ loggedAs, identity }) => loggedAs !== null && identity?.length === 0),
   );
   const problem = "is published without a primary key, so PostgreSQL rejects UPDATE and DELETE";
-  return table && `${nameOf(table)} ${problem}; ${fix}`;
+  return table && `${nameOf(table)} ${problem}; ${checkHint}`;
 }
 
 /** Returns no key if its text could differ between a query and the WAL. */

@@ -20,7 +20,7 @@ export type Relation = Pick<TrackedTable, "columns" | "changes"> & {
    * Why its results cannot be cached, regardless of replication settings; undefined means
    * cacheable.
    */
-  readonly trouble: string | undefined;
+  readonly problem: string | undefined;
 };
 
 type RelationRow = {
@@ -131,7 +131,7 @@ export async function relationsOf(database: Database): Promise<readonly Relation
   const byName = new Map(rows.map((one) => [one.name, one]));
   return rows.map((row) => {
     const { name, kind, isPart, isSecured, guards, isGuardedByCalls, sources, calls } = row;
-    const trouble = isPart ? partitionReason : kinds[kind];
+    const problem = isPart ? partitionReason : kinds[kind];
     const security = isSecured
       ? {
           guards: isGuardedByCalls ? ("any" as const) : guards,
@@ -143,7 +143,7 @@ export async function relationsOf(database: Database): Promise<readonly Relation
       kind === "v" ? { reads: sources, calls, version: row.definition ?? "" } : undefined;
     return {
       name,
-      trouble,
+      problem,
       view,
       changes: changesOf(name, byName),
       columns: row.columns.map(([column, type]): KeyColumn => [column, type]),

@@ -8,14 +8,14 @@ import type { Client } from "pg";
 import { connectionTo } from "../../postgres/database.js";
 import type { Pg } from "../../postgres/packages.js";
 
-const heldS = 120;
+const holdSeconds = 120;
 /** The handover timeout. It is short because it delays the worker's shutdown. */
 const handoverMsMax = 1000;
 
 /** COMMIT releases the snapshot, which would otherwise hold back VACUUM. */
-const holding = `DO $$ BEGIN
+const holdSlotSql = `DO $$ BEGIN
   RAISE NOTICE 'the slot is held';
-  FOR second IN 1..${heldS} LOOP PERFORM pg_sleep(1); COMMIT; END LOOP;
+  FOR second IN 1..${holdSeconds} LOOP PERFORM pg_sleep(1); COMMIT; END LOOP;
 END $$`;
 
 /** Copies a slot for the next worker. Does nothing if the database does not allow it. */
@@ -26,10 +26,10 @@ export async function handOverSlot(
 ): Promise<void> {
   const client = new pg.Client(connectionTo(url));
   client.on("error", () => undefined);
-  const over = new AbortController();
-  const late = delay(handoverMsMax, undefined, { signal: over.signal });
-  await Promise.race([copy(client, slot), late]).catch(() => undefined);
-  over.abort();
+  const cancel = new AbortController();
+  const timeout = delay(handoverMsMax, undefined, { signal: cancel.signal });
+  await Promise.race([copy(client, slot), timeout]).catch(() => undefined);
+  cancel.abort();
   client.connection.stream.destroy();
 }
 
@@ -42,6 +42,6 @@ async function copy(
   await client.query("SELECT pg_copy_logical_replication_slot($1, $2, true)", [name, as]);
   const isHeld = once(client, "notice");
   // Not awaited: the statement must outlive the connection.
-  client.query(holding).catch(() => undefined);
+  client.query(holdSlotSql).catch(() => undefined);
   await isHeld;
 }

@@ -49,7 +49,7 @@ export class SlotInUse extends Error {
 const reportMs = 2000;
 const pollMs = 50;
 /** SQLSTATE codes for an active slot and a duplicate slot name. */
-const inUse: ReadonlySet<unknown> = new Set(["55006", "42710"]);
+const inUseCodes: ReadonlySet<unknown> = new Set(["55006", "42710"]);
 
 const waitingForPrimary =
   "the standby is waiting for the primary to log its running transactions; " +
@@ -57,7 +57,7 @@ const waitingForPrimary =
 
 /** Converts "slot in use" errors to {@link SlotInUse}; returns other errors unchanged. */
 export function slotError(error: unknown): unknown {
-  return inUse.has((error as { code?: unknown })?.code) ? inUseError(error) : error;
+  return inUseCodes.has((error as { code?: unknown })?.code) ? inUseError(error) : error;
 }
 
 function inUseError(cause?: unknown): SlotInUse {
@@ -83,14 +83,15 @@ export async function openSlot(parts: SlotParts): Promise<OpenSlot> {
   const history = { system, timeline, cache: cacheId, mapping: settings.mapping, publication };
   const tables = await fingerprintOf(database, settings);
   const name = slotName(settings.slot, history, tables);
-  const line = historyPrefix(settings.slot, history);
+  const prefix = historyPrefix(settings.slot, history);
   const names = renamed === undefined ? [name] : [name, renamed];
   const mayBeRetained = await database.limitsSlots();
   let { followed } = parts;
   let created: LogPosition | undefined;
   for (;;) {
-    const own = temporaryName(line);
-    const existing = created === undefined ? await database.slot(names, line, own) : undefined;
+    const tempName = temporaryName(prefix);
+    const existing =
+      created === undefined ? await database.slot(names, prefix, tempName) : undefined;
     if (existing?.isActive) throw inUseError();
     const end = logPosition(xlogpos);
     switch (nextSlotStep({ existing, end, followed, isCreated: created !== undefined })) {
@@ -100,18 +101,18 @@ export async function openSlot(parts: SlotParts): Promise<OpenSlot> {
         followed = 0n;
         break;
       case "create":
-        created = await createSlot(parts, own);
+        created = await createSlot(parts, tempName);
         break;
       case "stream": {
         const isPersistent = existing !== undefined && existing.leftWith === undefined;
-        if (existing !== undefined && !isPersistent) await takeSlot(parts, existing, own);
-        const handoverName = (present: string) => slotName(settings.slot, history, present);
+        if (existing !== undefined && !isPersistent) await takeSlot(parts, existing, tempName);
+        const handoverName = (current: string) => slotName(settings.slot, history, current);
         return {
-          name: isPersistent ? existing.name : own,
+          name: isPersistent ? existing.name : tempName,
           from: existing?.from ?? created ?? 0n,
           isTemporary: !isPersistent,
           tables: existing?.name === name ? tables : undefined,
-          nameFor: (present) => (isPersistent || mayBeRetained ? handoverName(present) : undefined),
+          nameFor: (current) => (isPersistent || mayBeRetained ? handoverName(current) : undefined),
           handoverName,
         };
       }
@@ -120,8 +121,8 @@ export async function openSlot(parts: SlotParts): Promise<OpenSlot> {
 }
 
 /** All workers use the same name, so that only one can start at a time. */
-function temporaryName(line: string): string {
-  return `${line}_new`;
+function temporaryName(prefix: string): string {
+  return `${prefix}_new`;
 }
 
 /**
@@ -130,11 +131,11 @@ function temporaryName(line: string): string {
  */
 export async function sweepSlots(
   { database, settings, cacheId }: Pick<SlotParts, "database" | "settings" | "cacheId">,
-  present: string,
+  current: string,
   unusedBefore: ReadonlySet<string>,
 ): Promise<ReadonlySet<string>> {
-  const family = clusterPrefix(settings.slot, { cache: cacheId });
-  const unused = await database.unusedSlots(family, present);
+  const prefix = clusterPrefix(settings.slot, { cache: cacheId });
+  const unused = await database.unusedSlots(prefix, current);
   for (const name of unused) {
     // A worker may have taken it meanwhile.
     if (unusedBefore.has(name)) await database.dropSlot(name).catch(() => undefined);
@@ -146,9 +147,9 @@ export async function sweepSlots(
 async function takeSlot(
   { client, database }: SlotParts,
   { name, leftWith: processID }: ListedSlot,
-  own: string,
+  tempName: string,
 ): Promise<void> {
-  const both = [name, own].map((one) => client.escapeLiteral(one)).join();
+  const both = [name, tempName].map((one) => client.escapeLiteral(one)).join();
   const error = await client.query(`SELECT pg_copy_logical_replication_slot(${both}, true)`).then(
     () => undefined,
     (reason: unknown) => slotError(reason),
@@ -164,13 +165,13 @@ async function takeSlot(
  */
 async function createSlot(parts: SlotParts, name: string): Promise<LogPosition> {
   const { client, signal } = parts;
-  const over = new AbortController();
+  const cancel = new AbortController();
   const slot = client.escapeIdentifier(name);
   const creating = client.query<{ consistent_point: string }>(
     `CREATE_REPLICATION_SLOT ${slot} TEMPORARY LOGICAL pgoutput NOEXPORT_SNAPSHOT`,
   );
   try {
-    const both = AbortSignal.any([signal, over.signal]);
+    const both = AbortSignal.any([signal, cancel.signal]);
     const { rows } = await Promise.race([creating, reportSlot(parts, name, both)]);
     return logPosition(rows[0]?.consistent_point ?? "0/0");
   } catch (error) {
@@ -179,7 +180,7 @@ async function createSlot(parts: SlotParts, name: string): Promise<LogPosition> 
     if (signal.aborted) await parts.database.disconnect(client).catch(() => undefined);
     throw slotError(error);
   } finally {
-    over.abort();
+    cancel.abort();
   }
 }
 

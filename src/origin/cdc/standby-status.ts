@@ -11,19 +11,19 @@ export type StandbyStatus = {
   /** The position up to which the database may discard WAL; undefined means unchanged. */
   readonly confirmed: LogPosition | undefined;
   /** Whether to request an immediate reply. */
-  readonly wantsAnswer: boolean;
+  readonly wantsResponse: boolean;
 };
 
 /** The PostgreSQL epoch (2000-01-01) in Unix milliseconds. */
 const epochMs = 946_684_800_000;
 
 /** Encodes a status update as CopyData messages. */
-export function statusMessages({ received, confirmed, wantsAnswer }: StandbyStatus): Buffer[] {
+export function statusMessages({ received, confirmed, wantsResponse }: StandbyStatus): Buffer[] {
   // PostgreSQL counts clients with a position as standbys. With synchronous_standby_names = '*',
   // commits could wait for the worker, which waits until readers see them. So the last message
   // always reports no position ⚑.
   // ⚑ no-synchronous-standby
-  const messages = [messageOf(received, 0n, wantsAnswer)];
+  const messages = [messageOf(received, 0n, wantsResponse)];
   if (confirmed !== undefined) messages.unshift(messageOf(received, confirmed, false));
   return messages;
 }

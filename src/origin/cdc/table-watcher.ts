@@ -14,8 +14,8 @@ import {
   mayDiscardWal,
   mayHandOver,
   nextWatchStep,
-  type Reach,
-  reaches,
+  type Visibility,
+  visibility,
   type WatchFacts,
 } from "../../changes/table-watch.js";
 import { Targets } from "../../changes/targets.js";
@@ -91,7 +91,7 @@ export class TableWatcher {
   /** Items that may be stale. */
   #suspect = new Targets();
   #facts: WatchFacts;
-  #moment: SnapshotPoint = { next: 0n, end: undefined };
+  #snapshotPoint: SnapshotPoint = { next: 0n, end: undefined };
   #snapshotAt = 0;
   #quickCheckMs = 0;
   /** When to retry after finding no free slot. */
@@ -101,7 +101,7 @@ export class TableWatcher {
     const { catalogue, slot } = parts;
     this.#parts = parts;
     this.#catalogue = catalogue;
-    const reach = reaches.everywhere;
+    const reach = visibility.everywhere;
     const cleared = slot.tables === catalogue.text ? reach : undefined;
     this.#facts = { isChanged: false, reach, cleared, isNamed: this.#hasName() };
   }
@@ -151,7 +151,7 @@ export class TableWatcher {
       case "clear": {
         const { reach } = this.#facts;
         await clear(this.#suspect);
-        if (reach === reaches.everywhere) this.#suspect = new Targets();
+        if (reach === visibility.everywhere) this.#suspect = new Targets();
         this.#facts = { ...this.#facts, cleared: reach };
         return;
       }
@@ -203,13 +203,13 @@ export class TableWatcher {
     const empty = await neverFilled(database, added);
     this.#markSuspect(before, empty);
     this.#snapshotAt = performance.now();
-    this.#moment = { next: (await database.snapshot()).next, end: undefined };
-    let reach: Reach = reaches.everywhere;
+    this.#snapshotPoint = { next: (await database.snapshot()).next, end: undefined };
+    let reach: Visibility = visibility.everywhere;
     const isSuspect = this.#suspect.size > 0;
     for (let isFirst = true; isSuspect; isFirst = false) {
       if (!isFirst) await this.#pause(waitMsMin);
       reach = await this.#reach();
-      if (reach === reaches.everywhere || this.#ageMs() > timeoutMs) break;
+      if (reach === visibility.everywhere || this.#ageMs() > timeoutMs) break;
     }
     const cleared = isSuspect ? undefined : reach;
     this.#facts = { isChanged: false, reach, cleared, isNamed: this.#hasName() };
@@ -218,10 +218,10 @@ export class TableWatcher {
   /** @param empty OIDs of the partitions that have never had a row */
   #markSuspect(before: Catalogue | undefined, empty: ReadonlySet<string>): void {
     const { settings, queried } = this.#parts;
-    const present = new Map(this.#catalogue.tables.map((one) => [nameOf(one), one]));
+    const current = new Map(this.#catalogue.tables.map((one) => [nameOf(one), one]));
     const old = new Map(before?.tables.map((one) => [nameOf(one), one]));
     const isSame = (name: string): boolean => {
-      const [one, other] = [old.get(name), present.get(name)];
+      const [one, other] = [old.get(name), current.get(name)];
       return one !== undefined && other !== undefined && hasSameRows(one, other, empty);
     };
     for (const table of settings.tables) {
@@ -229,19 +229,19 @@ export class TableWatcher {
       for (const { namespace } of table.mappings) this.#suspect.addWhole(namespace);
     }
     // Applications do not cache queries on a new table until the worker tracks it.
-    for (const [name, table] of before === undefined ? present : old) {
+    for (const [name, table] of before === undefined ? current : old) {
       if (isSame(name)) continue;
       for (const tag of queried(table)) this.#suspect.addTag(queriesName, tag);
     }
   }
 
-  async #reach(): Promise<Reach> {
+  async #reach(): Promise<Visibility> {
     const { database, isReplayed } = this.#parts;
-    const moment = this.#moment;
-    if ((await database.snapshot()).oldest < moment.next) return reaches.hidden;
+    const point = this.#snapshotPoint;
+    if ((await database.snapshot()).oldest < point.next) return visibility.hidden;
     // Only now does the WAL contain all their commits, which the replicas must replay.
-    moment.end ??= await database.logEnd();
-    return (await isReplayed(moment.end)) ? reaches.everywhere : reaches.visible;
+    point.end ??= await database.logEnd();
+    return (await isReplayed(point.end)) ? visibility.everywhere : visibility.visible;
   }
 
   async #wait(): Promise<void> {
@@ -250,9 +250,9 @@ export class TableWatcher {
     await this.#pause(isLong ? pauseMs : waitMsMin);
     const reach = await this.#reach();
     this.#facts = { ...this.#facts, reach };
-    if (reach !== reaches.hidden && this.#facts.cleared === reach) this.#report();
+    if (reach !== visibility.hidden && this.#facts.cleared === reach) this.#report();
     if (!isLong) return;
-    const writer = reach === reaches.hidden ? await database.oldestWriter() : undefined;
+    const writer = reach === visibility.hidden ? await database.oldestWriter() : undefined;
     if (writer !== undefined) onWaiting(waitingFor(writer));
     await this.#quickCheck();
   }

@@ -4,7 +4,7 @@
 
 import { nameOf } from "../../changes/schema-snapshot.js";
 import { needed, type OriginFinding, quoted, recommendation, tableInSql } from "./finding.js";
-import { inSql, plain, type TableContext, wantedOf } from "./table-facts.js";
+import { mappedColumns, plain, qualified, type TableContext } from "./table-facts.js";
 
 export const generatedOption = "publish_generated_columns = stored";
 
@@ -19,13 +19,13 @@ function isFull({ snapshot, top }: TableContext): boolean {
   return top.is_full === true || snapshot.parts.some(({ identity }) => identity === null);
 }
 
-function lackingIn(context: TableContext): readonly MissingIdentity[] {
-  return [...partsLacking(context), ...topLacking(context)];
+function missingIdentities(context: TableContext): readonly MissingIdentity[] {
+  return [...missingInPartitions(context), ...missingInRoot(context)];
 }
 
 /** Whether the table has, or should have, REPLICA IDENTITY FULL. */
-export function wantsAll(context: TableContext): boolean {
-  return isFull(context) || lackingIn(context).length > 0;
+export function needsFullIdentity(context: TableContext): boolean {
+  return isFull(context) || missingIdentities(context).length > 0;
 }
 
 /** The findings' SQL can be run in this order while the table is being written. */
@@ -33,23 +33,23 @@ export function identityFindings(context: TableContext): OriginFinding[] {
   const { top, publication } = context;
   const findings: OriginFinding[] = [];
   const name = nameOf(context.table);
-  const refuses = `PostgreSQL rejects updates of ${name} with REPLICA IDENTITY FULL`;
-  if (publication?.lacks_generated && top.has_generated && wantsAll(context)) {
-    const problem = `${refuses} while publication ${publication.name} omits its generated columns`;
+  const rejects = `PostgreSQL rejects updates of ${name} with REPLICA IDENTITY FULL`;
+  if (publication?.lacks_generated && top.has_generated && needsFullIdentity(context)) {
+    const problem = `${rejects} while publication ${publication.name} omits its generated columns`;
     const fix = `ALTER PUBLICATION ${publication.name} SET (${generatedOption});`;
     findings.push(needed(problem, fix));
   }
   const narrow = top.narrow.map(quoted).join(", ");
   if (narrow !== "" && isFull(context)) {
-    const problem = `${refuses} while publication ${narrow} omits columns`;
+    const problem = `${rejects} while publication ${narrow} omits columns`;
     findings.push(needed(problem, `-- make ${narrow} publish all columns of the table`));
   }
   const first = narrow === "" ? "" : `-- once ${narrow} publishes all columns of the table: `;
-  for (const { table, problem, isNeeded } of lackingIn(context)) {
+  for (const { table, problem, isNeeded } of missingIdentities(context)) {
     const fix = `${first}ALTER TABLE ${table} REPLICA IDENTITY FULL;`;
     findings.push({ problem, cure: fix, isNeeded });
   }
-  const unlogged = wantedOf(context).filter((column) => top.unlogged.includes(column));
+  const unlogged = mappedColumns(context).filter((column) => top.unlogged.includes(column));
   if (unlogged.length > 0) {
     const problem = `generated columns of ${name} are not replicated: ${unlogged.join(", ")}`;
     const fix = "-- map the columns that they are generated from instead";
@@ -58,7 +58,7 @@ export function identityFindings(context: TableContext): OriginFinding[] {
   return findings;
 }
 
-function partsLacking(context: TableContext): MissingIdentity[] {
+function missingInPartitions(context: TableContext): MissingIdentity[] {
   const { snapshot } = context;
   const published = loggableColumns(context);
   return snapshot.parts.flatMap(({ name, identity }) => {
@@ -70,7 +70,7 @@ function partsLacking(context: TableContext): MissingIdentity[] {
       ? "so PostgreSQL rejects its updates and deletes once it is published"
       : "so each update or delete invalidates the whole namespace";
     const problem = `the replica identity of ${plain(name)} lacks ${missing.join(", ")}, ${effect}`;
-    return { table: inSql(name), problem, isNeeded };
+    return { table: qualified(name), problem, isNeeded };
   });
 }
 
@@ -78,10 +78,10 @@ function partsLacking(context: TableContext): MissingIdentity[] {
  * For changes published under the table's own name, its replica identity determines the old values
  * in the WAL.
  */
-function topLacking(context: TableContext): MissingIdentity[] {
+function missingInRoot(context: TableContext): MissingIdentity[] {
   const { table, snapshot, top, publication } = context;
-  const isPublishedWhole = top.kind === "p" && (publication?.via_root ?? true);
-  if (!isPublishedWhole || top.is_full !== false) return [];
+  const isViaRoot = top.kind === "p" && (publication?.via_root ?? true);
+  if (!isViaRoot || top.is_full !== false) return [];
   const published = loggableColumns(context);
   const isEnough = snapshot.parts.every(({ identity }) => {
     return identity !== null && published.every((column) => identity.includes(column));
@@ -95,7 +95,7 @@ function topLacking(context: TableContext): MissingIdentity[] {
 /** The requested columns that exist and can appear in the WAL. */
 function loggableColumns(context: TableContext): readonly string[] {
   const { snapshot, top } = context;
-  return wantedOf(context).filter((column) => {
+  return mappedColumns(context).filter((column) => {
     return snapshot.columns.includes(column) && !top.unlogged.includes(column);
   });
 }

@@ -12,7 +12,7 @@ import { fenceTables } from "../sources/fence.js";
 import { TableRows } from "../sources/table-rows.js";
 import { needed, type OriginFinding, quoted, recommendation, tableInSql } from "./finding.js";
 
-export type TrialParts = {
+export type DryRunParts = {
   readonly pg: Pg;
   readonly database: Database;
   readonly url: string;
@@ -28,7 +28,7 @@ const limits =
   `SET LOCAL lock_timeout = ${lockMsMax}; ` + `SET LOCAL statement_timeout = ${statementMsMax}`;
 
 /** Tests the replication connection. */
-export async function logFindings(parts: TrialParts): Promise<OriginFinding[]> {
+export async function replicationFindings(parts: DryRunParts): Promise<OriginFinding[]> {
   const { pg, database, url } = parts;
   const findings: OriginFinding[] = [];
   if (await database.isPooled()) {
@@ -46,8 +46,8 @@ export async function logFindings(parts: TrialParts): Promise<OriginFinding[]> {
       `CREATE_REPLICATION_SLOT ${slot} TEMPORARY LOGICAL pgoutput NOEXPORT_SNAPSHOT`,
     );
   } catch (error) {
-    const isLate = serverCode(error) === undefined && !client.connection.stream.destroyed;
-    if (isLate) {
+    const timedOut = serverCode(error) === undefined && !client.connection.stream.destroyed;
+    if (timedOut) {
       await database.disconnect(client);
       const [cause, fix] =
         (await database.standbyRun()) === undefined
@@ -72,22 +72,22 @@ export async function logFindings(parts: TrialParts): Promise<OriginFinding[]> {
  * written now
  */
 export async function rowFindings(
-  parts: TrialParts,
+  parts: DryRunParts,
   { tables }: Pick<OriginSettings, "tables">,
   written: ReadonlySet<string> | undefined,
 ): Promise<OriginFinding[]> {
   const findings: OriginFinding[] = [];
   for (const table of tables) {
     const isWritten = table.mappings.some(({ namespace }) => written?.has(namespace));
-    const right = await privilegesOf(parts, table);
+    const granted = await privilegesOf(parts, table);
     // Missing tables are reported elsewhere.
-    if (right === undefined) continue;
-    const lacking = privilegeFindings(parts, table, right, isWritten);
-    findings.push(...lacking);
-    if (isWritten) findings.push(...indexFindings(table, right, written));
+    if (granted === undefined) continue;
+    const missing = privilegeFindings(parts, table, granted, isWritten);
+    findings.push(...missing);
+    if (isWritten) findings.push(...indexFindings(table, granted, written));
     if (await hidesRows(parts.database, table))
       findings.push(rowSecurityFix(parts, table, isWritten));
-    else if (lacking.length === 0) findings.push(...(await tryRow(parts, table, written)));
+    else if (missing.length === 0) findings.push(...(await tryRow(parts, table, written)));
   }
   return findings;
 }
@@ -103,11 +103,11 @@ type Privileges = {
 };
 
 async function privilegesOf(
-  { database }: TrialParts,
+  { database }: DryRunParts,
   { schema, table }: MappedTable,
 ): Promise<Privileges | undefined> {
-  const may = (right: string) => `has_table_privilege(c.oid, '${right}') AS ${right}`;
-  const [rights] = await database.rows<Privileges>(
+  const may = (granted: string) => `has_table_privilege(c.oid, '${granted}') AS ${granted}`;
+  const [privileges] = await database.rows<Privileges>(
     `SELECT has_schema_privilege(n.oid, 'USAGE') AS usage,
        ${["select", "insert", "update", "delete"].map(may).join(", ")},
        COALESCE((SELECT jsonb_agg(ARRAY(SELECT attname FROM pg_attribute
@@ -118,29 +118,29 @@ async function privilegesOf(
      WHERE n.nspname = $1 AND c.relname = $2`,
     [schema, table],
   );
-  return rights;
+  return privileges;
 }
 
 function privilegeFindings(
-  { role }: TrialParts,
+  { role }: DryRunParts,
   table: MappedTable,
-  right: Privileges,
+  granted: Privileges,
   isWritten: boolean,
 ): OriginFinding[] {
   const findings: OriginFinding[] = [];
   const name = tableInSql(table);
   const to = `TO ${quoted(role)}; -- as the owner`;
-  if (!right.usage) {
+  if (!granted.usage) {
     const schema = quoted(table.schema);
     const problem = `the worker's role lacks USAGE on schema ${schema}`;
     findings.push(needed(problem, `GRANT USAGE ON SCHEMA ${schema} ${to}`));
   }
-  const changes = (["insert", "update", "delete"] as const).filter((one) => !right[one]);
+  const changes = (["insert", "update", "delete"] as const).filter((one) => !granted[one]);
   if (isWritten && changes.length > 0) {
-    const all = [...(right.select ? [] : ["select"]), ...changes].join(", ");
+    const all = [...(granted.select ? [] : ["select"]), ...changes].join(", ");
     const problem = `the worker's role lacks ${all.toUpperCase()} on ${name}, which writes require`;
     findings.push(needed(problem, `GRANT ${all.toUpperCase()} ON ${name} ${to}`));
-  } else if (!right.select) {
+  } else if (!granted.select) {
     const problem = `the worker's role lacks SELECT on ${name}, which loads and inspections need`;
     findings.push(recommendation(problem, `GRANT SELECT ON ${name} ${to}`));
   }
@@ -169,24 +169,24 @@ async function errorOfDryRun(
   database: Database,
   work: (client: PoolClient) => Promise<unknown>,
 ): Promise<unknown> {
-  const undone = new Error("undone");
-  const end = await database
+  const rollback = new Error("undone");
+  const outcome = await database
     .transaction(
       async (client) => {
         await client.query(limits);
         await work(client);
-        throw undone;
+        throw rollback;
       },
       (error) => error,
     )
     .catch((error: unknown) => error);
-  if (end === undone) return undefined;
-  if (serverCode(end) === undefined && !(end instanceof RangeError)) throw end;
-  return end;
+  if (outcome === rollback) return undefined;
+  if (serverCode(outcome) === undefined && !(outcome instanceof RangeError)) throw outcome;
+  return outcome;
 }
 
 function rowSecurityFix(
-  { role }: TrialParts,
+  { role }: DryRunParts,
   table: MappedTable,
   isWritten: boolean,
 ): OriginFinding {
@@ -201,31 +201,31 @@ function rowSecurityFix(
 
 /** Reads a row as the worker would and, if items are written, writes it back unchanged. */
 async function tryRow(
-  { pg, database }: TrialParts,
+  { pg, database }: DryRunParts,
   table: MappedTable,
   written: ReadonlySet<string> | undefined,
 ): Promise<OriginFinding[]> {
   const name = tableInSql(table);
-  const reading = await errorOfDryRun(database, (client) => {
+  const readError = await errorOfDryRun(database, (client) => {
     return client.query(`SELECT FROM ${name} LIMIT 1`);
   });
-  if (reading !== undefined) return [findingFor(`read ${name}`, reading)];
+  if (readError !== undefined) return [findingFor(`read ${name}`, readError)];
   for (const { namespace, key, value } of table.mappings) {
     if (key === undefined || written?.has(namespace) !== true) continue;
     const rows = new TableRows(database, { pg, mapped: table, key, value });
     await rows.prepare();
-    const writing = await errorOfDryRun(database, (client) => rows.dryRun(client));
+    const writeError = await errorOfDryRun(database, (client) => rows.dryRun(client));
     // A missing index has already been reported.
-    if (writing === undefined || serverCode(writing) === "42P10") continue;
-    return [findingFor(`write items of ${namespace} to ${name}`, writing)];
+    if (writeError === undefined || serverCode(writeError) === "42P10") continue;
+    return [findingFor(`write items of ${namespace} to ${name}`, writeError)];
   }
   return [];
 }
 
 /** Lock conflicts and overload are transient, so they yield only a recommendation. */
-function findingFor(what: string, refusal: unknown): OriginFinding {
-  const reason = refusal instanceof Error ? refusal.message : String(refusal);
-  const isTransient = /^(?:40|53|55|57)/.test(serverCode(refusal) ?? "");
+function findingFor(what: string, error: unknown): OriginFinding {
+  const reason = error instanceof Error ? error.message : String(error);
+  const isTransient = /^(?:40|53|55|57)/.test(serverCode(error) ?? "");
   const problem = `the worker's role cannot ${what}: ${reason}`;
   return isTransient
     ? recommendation(problem, "-- this may be temporary; run the check again later")
@@ -233,7 +233,7 @@ function findingFor(what: string, refusal: unknown): OriginFinding {
 }
 
 /** Checks that the worker can use or create the fencing tables that `write_behind` needs. */
-export async function fenceFindings({ database, role }: TrialParts): Promise<OriginFinding[]> {
+export async function fenceFindings({ database, role }: DryRunParts): Promise<OriginFinding[]> {
   const [row] = await database.rows<{ exist: boolean; usable: boolean }>(
     `WITH its AS (
        SELECT relname AS name, has_schema_privilege(relnamespace, 'USAGE')

@@ -5,7 +5,7 @@
 import type { Database } from "../../postgres/database.js";
 import { snapshotOf } from "../catalogue.js";
 import { taggedColumnsSql } from "../cdc/relations.js";
-import { isAt, type OriginSettings } from "../origin-options.js";
+import { isSameTable, type OriginSettings } from "../origin-options.js";
 import { needed, type OriginFinding, quoted, recommendation, tableInSql } from "./finding.js";
 
 type TableRow = {
@@ -55,7 +55,9 @@ export async function queryFindings(
     return [...findings, ...tables.flatMap(oldValueFindings)];
   }
   // The publication is checked for listed and mapped tables together.
-  const roots = new Set(tables.filter((one) => queries.some(isAt(one))).map(({ oid }) => oid));
+  const roots = new Set(
+    tables.filter((one) => queries.some(isSameTable(one))).map(({ oid }) => oid),
+  );
   return tables.filter(({ root }) => roots.has(root)).flatMap(oldValueFindings);
 }
 

@@ -37,13 +37,13 @@ export type TableContext = {
 };
 
 /** The columns that the mappings of a table need. */
-export function wantedOf({ table }: Pick<TableContext, "table">): readonly string[] {
+export function mappedColumns({ table }: Pick<TableContext, "table">): readonly string[] {
   const templates = table.mappings.flatMap(({ key, tags }) => (key ? [key, ...tags] : tags));
   return [...new Set(templates.flatMap(({ columns }) => columns))];
 }
 
 /** Qualifies a name with the schema `public`, which schema snapshots omit. */
-export function inSql(name: string): string {
+export function qualified(name: string): string {
   return /^"(?:[^"]|"")*"$/.test(name) ? `"public".${name}` : name;
 }
 
@@ -61,7 +61,7 @@ const absent: RootTable = {
  * Avoids pg_publication_tables, which blocks while any published table is locked. Catalog columns
  * that older servers lack are read from the row as JSON.
  */
-const facts = `
+const rootTableSql = `
   WITH top AS (
     SELECT c.* FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
     WHERE n.nspname = $1 AND c.relname = $2 AND c.relkind IN ('r', 'p', 'v', 'm', 'f')
@@ -102,13 +102,13 @@ const facts = `
       ORDER BY pubname) AS narrow
   FROM top`;
 
-export async function topOf(
+export async function rootTableOf(
   database: Database,
   { schema, table }: MappedTable,
   { publication, snapshot }: { readonly publication: string; readonly snapshot: SchemaSnapshot },
 ): Promise<RootTable> {
   const parts = snapshot.parts.map(({ oid }) => oid);
-  const [top] = await database.rows<RootTable>(facts, [schema, table, publication, parts]);
+  const [top] = await database.rows<RootTable>(rootTableSql, [schema, table, publication, parts]);
   return top ?? absent;
 }
 

@@ -6,8 +6,14 @@ import type { Database } from "../../postgres/database.js";
 import { snapshotOf } from "../catalogue.js";
 import type { OriginSettings } from "../origin-options.js";
 import { needed, type OriginFinding, quoted, tableInSql } from "./finding.js";
-import { generatedOption, identityFindings, wantsAll } from "./identity-findings.js";
-import { inSql, publicationOf, type TableContext, topOf, wantedOf } from "./table-facts.js";
+import { generatedOption, identityFindings, needsFullIdentity } from "./identity-findings.js";
+import {
+  mappedColumns,
+  publicationOf,
+  qualified,
+  rootTableOf,
+  type TableContext,
+} from "./table-facts.js";
 
 type Followed = Pick<OriginSettings, "publication" | "tables">;
 
@@ -27,7 +33,7 @@ export async function tableFindings(
   for (const [at, table] of tables.entries()) {
     const snapshot = snapshots[at];
     if (snapshot === undefined) continue;
-    const top = await topOf(database, table, { publication, snapshot });
+    const top = await rootTableOf(database, table, { publication, snapshot });
     const context = { table, snapshot, top, publication: facts && { name: pubSql, ...facts } };
     hasGenerated ||= top.has_generated;
     const problem = missingTableFinding(context);
@@ -78,7 +84,7 @@ function unlogged({ snapshot }: TableContext): OriginFinding[] {
   return snapshot.parts
     .filter(({ kind, isLogged }) => kind === "r" && !isLogged)
     .map(({ name }) =>
-      needed(`${name} is an unlogged table`, `ALTER TABLE ${inSql(name)} SET LOGGED;`),
+      needed(`${name} is an unlogged table`, `ALTER TABLE ${qualified(name)} SET LOGGED;`),
     );
 }
 
@@ -91,9 +97,9 @@ function partlyPublished(context: TableContext): OriginFinding[] {
   const { table, snapshot, top, publication } = context;
   if (publication === undefined) return [];
   const { listed } = top;
-  const isShort = wantedOf(context).some((column) => listed?.includes(column) === false);
-  const isPart = isShort || (listed !== null && wantsAll(context));
-  if (!isPart && !snapshot.parts.some(({ isFiltered }) => isFiltered)) return [];
+  const lacksColumns = mappedColumns(context).some((column) => listed?.includes(column) === false);
+  const isPartial = lacksColumns || (listed !== null && needsFullIdentity(context));
+  if (!isPartial && !snapshot.parts.some(({ isFiltered }) => isFiltered)) return [];
   const one = tableInSql(table);
   // In one transaction, so that no change is missed meanwhile.
   const steps = [`DROP TABLE ${one}`, `ADD TABLE ${one}`].map(
@@ -105,7 +111,7 @@ function partlyPublished(context: TableContext): OriginFinding[] {
 function publishedFindings(context: TableContext): OriginFinding[] {
   const { table, snapshot, top, publication } = context;
   const name = nameOf(table);
-  const wanted = wantedOf(context);
+  const wanted = mappedColumns(context);
   const unknown = wanted.filter((column) => !snapshot.columns.includes(column));
   const findings =
     unknown.length === 0
@@ -114,12 +120,12 @@ function publishedFindings(context: TableContext): OriginFinding[] {
   if (publication === undefined) return findings;
   const { name: pubSql } = publication;
   if (partlyPublished(context).length === 0) {
-    const left = snapshot.parts.filter(({ loggedAs }) => loggedAs === null);
-    const isWhole = top.published !== true && left.length === snapshot.parts.length;
-    const own = [{ said: name, one: tableInSql(table) }];
-    const parts = left.map((part) => ({ said: part.name, one: inSql(part.name) }));
-    for (const { said, one } of isWhole ? own : parts) {
-      findings.push(needed(missing(said), `ALTER PUBLICATION ${pubSql} ADD TABLE ${one};`));
+    const omitted = snapshot.parts.filter(({ loggedAs }) => loggedAs === null);
+    const isUnpublished = top.published !== true && omitted.length === snapshot.parts.length;
+    const own = [{ label: name, one: tableInSql(table) }];
+    const parts = omitted.map((part) => ({ label: part.name, one: qualified(part.name) }));
+    for (const { label, one } of isUnpublished ? own : parts) {
+      findings.push(needed(missing(label), `ALTER PUBLICATION ${pubSql} ADD TABLE ${one};`));
     }
   }
   if (top.kind === "p" && !publication.via_root) {

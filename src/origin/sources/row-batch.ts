@@ -10,13 +10,13 @@ import {
   isValueError,
   serverCode,
 } from "../../postgres/server-errors.js";
-import { exchange, type IndexName, indexIn } from "./row-swaps.js";
+import { type IndexName, violatedIndex, writeSwaps } from "./row-swaps.js";
 import {
-  KeptRowError,
+  decodeText,
   type LoadedRow,
   type RowFields,
+  RowNotDeletedError,
   type TableRows,
-  textIn,
 } from "./table-rows.js";
 
 /** A row to write, or to delete if it has no fields. */
@@ -30,7 +30,7 @@ type PendingRow = {
 
 /** A row that the table has rejected so far. */
 type RejectedRow = {
-  readonly wanted: PendingRow;
+  readonly pending: PendingRow;
   readonly message: string;
   /** The unique index that it violates. */
   readonly index: IndexName | undefined;
@@ -49,10 +49,10 @@ const lockMs = { first: 200, last: 1 };
 const lockWaitsMax = 10;
 
 const nonCanonicalKey = "the key is not in the canonical form that the table's mapping produces";
-export const untaken =
+export const skippedRowMessage =
   "the row was not written and no error was raised; a trigger may have skipped it";
 
-const heldRow = "the row is locked by another transaction";
+const lockedRowMessage = "the row is locked by another transaction";
 
 /**
  * The values of a key's columns.
@@ -86,7 +86,8 @@ export class RowBatch {
   static async of(rows: TableRows, parts: readonly FlushPart[], key: Template): Promise<RowBatch> {
     const batch = new RowBatch(rows);
     for (const [part, one] of parts.entries()) {
-      for (const [row, wanted] of one.rows.entries()) await batch.#add({ part, row }, wanted, key);
+      for (const [row, pending] of one.rows.entries())
+        await batch.#add({ part, row }, pending, key);
     }
     return batch;
   }
@@ -97,7 +98,7 @@ export class RowBatch {
     key: Template,
   ): Promise<void> {
     try {
-      const text = textIn(name);
+      const text = decodeText(name);
       const values = keyValuesIn(text, key);
       const fields = value && (await this.#rows.fieldsOf(value, values));
       const columns = JSON.stringify(fields && [...fields.keys()]);
@@ -124,8 +125,8 @@ export class RowBatch {
     await client.query(`SET CONSTRAINTS ALL IMMEDIATE${limit}`);
     for (const group of this.#groups.values()) await this.#put(client, group, signal);
     await this.#retryRejected(client, signal);
-    if (await this.#exchange(client)) await this.#retryRejected(client, signal);
-    const refused = this.#rejected.map(({ wanted: { part, row }, message }) => {
+    if (await this.#writeSwaps(client)) await this.#retryRejected(client, signal);
+    const refused = this.#rejected.map(({ pending: { part, row }, message }) => {
       return { part, row, message };
     });
     return { refused: [...this.#refused, ...refused], delayed: this.#delayed };
@@ -135,26 +136,26 @@ export class RowBatch {
    * Retries rows that referenced a later row, or conflicted with a row that has since been deleted.
    */
   async #retryRejected(client: PoolClient, signal: AbortSignal): Promise<void> {
-    for (let time = 0; time < retriesMax; time++) {
+    for (let attempt = 0; attempt < retriesMax; attempt++) {
       const before = this.#rejected;
       this.#rejected = [];
-      for (const { wanted } of before) await this.#put(client, [wanted], signal);
+      for (const { pending } of before) await this.#put(client, [pending], signal);
       if (this.#rejected.length === before.length) break;
     }
   }
 
   /** Writes rows that swap unique values. Returns whether any were written. */
-  async #exchange(client: PoolClient): Promise<boolean> {
-    const conflicts = this.#rejected.flatMap(({ wanted: { key, fields }, index }) => {
+  async #writeSwaps(client: PoolClient): Promise<boolean> {
+    const conflicts = this.#rejected.flatMap(({ pending: { key, fields }, index }) => {
       return fields === undefined || index === undefined ? [] : { row: { key, fields }, index };
     });
     if (conflicts.length < 2) return false;
-    const ends = await exchange(client, this.#rows, conflicts);
+    const outcomes = await writeSwaps(client, this.#rows, conflicts);
     const before = this.#rejected;
     this.#rejected = before.flatMap((rejected) => {
-      const { key } = rejected.wanted;
-      if (!ends.has(key)) return rejected;
-      const reason = ends.get(key);
+      const { key } = rejected.pending;
+      if (!outcomes.has(key)) return rejected;
+      const reason = outcomes.get(key);
       return reason === undefined ? [] : { ...rejected, message: `${rejected.message}; ${reason}` };
     });
     return this.#rejected.length < before.length;
@@ -163,66 +164,66 @@ export class RowBatch {
   /** Writes rows together. If one is rejected, retries each half separately. */
   async #put(
     client: PoolClient,
-    wanted: readonly PendingRow[],
+    pending: readonly PendingRow[],
     signal: AbortSignal,
   ): Promise<void> {
     signal.throwIfAborted();
     await client.query("SAVEPOINT piece");
-    let refusal: unknown = new Error(nonCanonicalKey);
+    let failure: unknown = new Error(nonCanonicalKey);
     try {
-      const results = await this.#writeGroup(client, wanted);
-      const keys = new Set(wanted.map(({ key }) => key));
+      const results = await this.#writeGroup(client, pending);
+      const keys = new Set(pending.map(({ key }) => key));
       // A key such as 007 would write the row of key 7.
-      const isRight = results.every((row) => keys.has(this.#rows.keyOf(row) ?? ""));
-      if (isRight && (results.length === wanted.length || wanted[0]?.fields === undefined)) {
+      const areCanonical = results.every((row) => keys.has(this.#rows.keyOf(row) ?? ""));
+      if (areCanonical && (results.length === pending.length || pending[0]?.fields === undefined)) {
         await client.query("RELEASE SAVEPOINT piece");
         return;
       }
-      if (results.length === 0) refusal = new Error(untaken);
+      if (results.length === 0) failure = new Error(skippedRowMessage);
     } catch (error) {
-      const isOwn = error instanceof KeptRowError || isRowError(error);
-      if (!isOwn && !(this.#mayDelay && isLockTimeout(error))) throw error;
-      refusal = error;
+      const isRowFailure = error instanceof RowNotDeletedError || isRowError(error);
+      if (!isRowFailure && !(this.#mayDelay && isLockTimeout(error))) throw error;
+      failure = error;
     }
     await client.query("ROLLBACK TO SAVEPOINT piece");
-    const rest = isLockTimeout(refusal) ? await this.#unlocked(client, wanted) : wanted;
+    const rest = isLockTimeout(failure) ? await this.#deferLocked(client, pending) : pending;
     const [first] = rest;
-    if (rest.length < wanted.length) {
+    if (rest.length < pending.length) {
       if (first !== undefined) await this.#put(client, rest, signal);
-    } else if (wanted.length > 1) {
-      const half = Math.ceil(wanted.length / 2);
-      await this.#put(client, wanted.slice(0, half), signal);
-      await this.#put(client, wanted.slice(half), signal);
-    } else if (first !== undefined) await this.#reject(client, first, refusal);
+    } else if (pending.length > 1) {
+      const half = Math.ceil(pending.length / 2);
+      await this.#put(client, pending.slice(0, half), signal);
+      await this.#put(client, pending.slice(half), signal);
+    } else if (first !== undefined) await this.#reject(client, first, failure);
   }
 
-  async #reject(client: PoolClient, wanted: PendingRow, refusal: unknown): Promise<void> {
-    const message = refusal instanceof Error ? refusal.message : String(refusal);
-    if (isLockTimeout(refusal)) {
-      this.#delay(wanted, message);
+  async #reject(client: PoolClient, pending: PendingRow, failure: unknown): Promise<void> {
+    const message = failure instanceof Error ? failure.message : String(failure);
+    if (isLockTimeout(failure)) {
+      this.#delay(pending, message);
       return;
     }
-    const isFromServer = serverCode(refusal) !== undefined;
-    if (isFromServer && !isValueError(refusal)) await this.#requireTable(client, wanted);
-    this.#rejected.push({ wanted, message, index: indexIn(refusal) });
+    const isFromServer = serverCode(failure) !== undefined;
+    if (isFromServer && !isValueError(failure)) await this.#requireTable(client, pending);
+    this.#rejected.push({ pending, message, index: violatedIndex(failure) });
   }
 
   /**
    * Defers locked rows, and returns the rest.
    * @throws when the table itself is locked
    */
-  async #unlocked(
+  async #deferLocked(
     client: PoolClient,
-    wanted: readonly PendingRow[],
+    pending: readonly PendingRow[],
   ): Promise<readonly PendingRow[]> {
     this.#lockWaits++;
     // A lock wait also delays the rows already written, and the callers that wait for them.
     if (this.#lockWaits === lockWaitsMax) {
       await client.query(`SET LOCAL lock_timeout = ${lockMs.last}`);
     }
-    const isDelete = wanted[0]?.fields === undefined;
-    const keys = wanted.map(({ values }) => values);
-    const held = await this.#rows
+    const isDelete = pending[0]?.fields === undefined;
+    const keys = pending.map(({ values }) => values);
+    const locked = await this.#rows
       .lockedRows(client, keys, isDelete)
       .catch(async (error: unknown) => {
         if (isLockTimeout(error)) throw new Error("the table is locked by another transaction");
@@ -230,8 +231,8 @@ export class RowBatch {
         await client.query("ROLLBACK TO SAVEPOINT piece");
         return new Set<string>();
       });
-    for (const one of wanted) if (held.has(one.key)) this.#delay(one, heldRow);
-    return wanted.filter(({ key }) => !held.has(key));
+    for (const one of pending) if (locked.has(one.key)) this.#delay(one, lockedRowMessage);
+    return pending.filter(({ key }) => !locked.has(key));
   }
 
   #delay({ part, row }: PendingRow, message: string): void {
@@ -252,12 +253,14 @@ export class RowBatch {
     this.#acceptedColumns.add(kind);
   }
 
-  #writeGroup(client: PoolClient, wanted: readonly PendingRow[]): Promise<readonly LoadedRow[]> {
-    const rows = wanted.flatMap(({ key, fields }) => (fields === undefined ? [] : { key, fields }));
+  #writeGroup(client: PoolClient, pending: readonly PendingRow[]): Promise<readonly LoadedRow[]> {
+    const rows = pending.flatMap(({ key, fields }) =>
+      fields === undefined ? [] : { key, fields },
+    );
     if (rows.length > 0) return this.#rows.upsert(client, rows);
     return this.#rows.delete(
       client,
-      wanted.map(({ values }) => values),
+      pending.map(({ values }) => values),
     );
   }
 }

@@ -25,14 +25,14 @@ type Index = {
 type BlockedRow = UniqueConflict & { readonly uniqueIndex: Index; readonly holder: string };
 
 /** The unique index that a row violates; undefined if the error is about something else. */
-export function indexIn(error: unknown): IndexName | undefined {
+export function violatedIndex(error: unknown): IndexName | undefined {
   if (serverCode(error) !== uniqueViolation) return undefined;
   const { schema, constraint: name } = error as Readonly<Record<string, string | undefined>>;
   return schema === undefined || name === undefined ? undefined : { schema, name };
 }
 
 /** Writes rows that swap values. Returns them by key, with the reason if the table rejects them. */
-export async function exchange(
+export async function writeSwaps(
   client: PoolClient,
   rows: TableRows,
   conflicts: readonly UniqueConflict[],
@@ -44,13 +44,13 @@ export async function exchange(
     if (uniqueIndex && holder)
       blockedRows.set(conflict.row.key, { ...conflict, uniqueIndex, holder });
   }
-  const ends = new Map<string, string | undefined>();
+  const outcomes = new Map<string, string | undefined>();
   for (const cycle of cyclesIn(blockedRows)) {
     const isWritten = await writeCycle(client, rows, cycle);
     for (const blocked of cycle)
-      ends.set(blocked.row.key, isWritten ? undefined : refusalOf(blocked));
+      outcomes.set(blocked.row.key, isWritten ? undefined : conflictMessage(blocked));
   }
-  return ends;
+  return outcomes;
 }
 
 /** Cycles of rows, each of which needs a value that the next one holds. */
@@ -84,9 +84,9 @@ async function writeCycle(
   await client.query("SAVEPOINT circle; SET CONSTRAINTS ALL DEFERRED");
   try {
     // Break the cycle with a NULL, which frees the last row's value. Deferrable indexes need none.
-    const spare = last.uniqueIndex.loose.find((column) => first.row.fields.has(column));
-    if (!last.uniqueIndex.isDeferrable && spare !== undefined)
-      await rows.setNull(client, first.row, spare);
+    const nullable = last.uniqueIndex.loose.find((column) => first.row.fields.has(column));
+    if (!last.uniqueIndex.isDeferrable && nullable !== undefined)
+      await rows.setNull(client, first.row, nullable);
     // In reverse order, each row frees the value that the next one needs.
     for (const { row } of cycle.toReversed()) {
       const [written] = await rows.upsert(client, [row]);
@@ -101,7 +101,7 @@ async function writeCycle(
   }
 }
 
-function refusalOf({ uniqueIndex, index, holder }: BlockedRow): string {
+function conflictMessage({ uniqueIndex, index, holder }: BlockedRow): string {
   const value = uniqueIndex.columns.join(", ");
   const fix = `make ${index.name} a DEFERRABLE constraint to allow swapping values`;
   return `unique conflict on ${value} with ${holder}, which conflicts with another row; ${fix}`;

@@ -49,7 +49,7 @@ export class ServiceSource implements Source {
     const url = urlOf(this.#settings.url, key);
     const cached = this.#cached.get(key);
     const request = { ...this.#settings.headers, ...(cached && conditionsOf(cached.headers)) };
-    const response = await responseTo(url, request, signal);
+    const response = await sendRequest(url, request, signal);
     const { status } = response;
     const headers = Object.fromEntries(response.headers);
     if (status === 200 || status === 203)
@@ -103,7 +103,7 @@ function conditionsOf(headers: Fields): Fields {
   return modified === undefined ? {} : { "if-modified-since": modified };
 }
 
-async function responseTo(
+async function sendRequest(
   url: string,
   headers: Readonly<Record<string, string>>,
   signal: AbortSignal,
@@ -112,11 +112,11 @@ async function responseTo(
     // Another host must not get the headers, so redirects are not followed.
     return await fetch(url, { headers, redirect: "manual", signal });
   } catch (error) {
-    throw problemOf(error, "the origin service cannot be reached", signal);
+    throw wrapError(error, "the origin service cannot be reached", signal);
   }
 }
 
-function problemOf(error: unknown, what: string, signal: AbortSignal): Error {
+function wrapError(error: unknown, what: string, signal: AbortSignal): Error {
   if (signal.aborted)
     return new Error("the origin service did not respond in time", { cause: error });
   const { cause } = error as { readonly cause?: unknown };
@@ -135,7 +135,7 @@ async function bodyOf({ body }: Response, signal: AbortSignal): Promise<Uint8Arr
       chunks.push(chunk);
     }
   } catch (error) {
-    throw problemOf(error, "the origin service's response was truncated", signal);
+    throw wrapError(error, "the origin service's response was truncated", signal);
   }
   if (size > limits.valueBytesMax) throw new Error("the origin service's response exceeds 8 MiB");
   return Buffer.concat(chunks);
@@ -153,8 +153,8 @@ function lifetimeOf(headers: Fields): { readonly isStorable: boolean; ttlMs: num
   const request = { method: "GET", headers: {} };
   const policy = new CachePolicy(request, { status: 200, headers: reported }, { shared: true });
   const isStorable = policy.storable();
-  const isSilent = !lifetime.test(control ?? "") && !(rest["expires"] ?? rest["pragma"]);
-  if (isSilent) return { isStorable, ttlMs: undefined };
+  const isUnspecified = !lifetime.test(control ?? "") && !(rest["expires"] ?? rest["pragma"]);
+  if (isUnspecified) return { isStorable, ttlMs: undefined };
   // The cache policy's own TTL includes the periods in which the response may be served stale.
   const ms = Math.floor((policy.maxAge() - policy.age()) * 1000);
   return { isStorable, ttlMs: Math.min(Math.max(0, ms), limits.ttlMsMax) };

@@ -39,7 +39,7 @@ export type RowsOptions = {
 const columnsValidMs = 1000;
 
 /** A DELETE left its row unchanged. */
-export class KeptRowError extends RangeError {
+export class RowNotDeletedError extends RangeError {
   constructor() {
     super("the row was not deleted and no error was raised; a trigger or policy may protect it");
   }
@@ -63,7 +63,7 @@ export class TableRows {
   get select(): string {
     const { columns } = this.#options.key;
     const where = columns.map((name, at) => `t.${this.#quoted(name)} = $${at + 1}`).join(" AND ");
-    return `SELECT ${this.#result()} FROM ${this.#table} AS t WHERE ${where}`;
+    return `SELECT ${this.#selectList()} FROM ${this.#table} AS t WHERE ${where}`;
   }
 
   /**
@@ -73,7 +73,7 @@ export class TableRows {
   async fieldsOf(value: Uint8Array, keyValues: readonly string[]): Promise<RowFields> {
     const { key, value: column } = this.#options;
     const keys = key.columns.map((name, at) => [name, JSON.stringify(keyValues[at])] as const);
-    const text = textIn(value);
+    const text = decodeText(value);
     if (column === undefined) {
       const fields = text.trimStart().startsWith("{") ? jsonParts(text) : undefined;
       if (fields === undefined)
@@ -83,11 +83,14 @@ export class TableRows {
       if (unknown === undefined) return new Map([...fields, ...keys]);
       throw new RangeError(`the table has no column ${unknown}`);
     }
-    const facts = (await this.#columnsWith([column])).get(column);
-    if (facts === undefined) throw new RangeError(`the table has no column ${column}`);
-    if (facts.isComputed)
+    const metadata = (await this.#columnsWith([column])).get(column);
+    if (metadata === undefined) throw new RangeError(`the table has no column ${column}`);
+    if (metadata.isComputed)
       throw new RangeError(`column ${column} is generated and cannot be written`);
-    return new Map([[column, facts.isJson ? jsonIn(text) : JSON.stringify(text)], ...keys]);
+    return new Map([
+      [column, metadata.isJson ? validateJson(text) : JSON.stringify(text)],
+      ...keys,
+    ]);
   }
 
   /**
@@ -96,21 +99,21 @@ export class TableRows {
    */
   async upsert(client: PoolClient, rows: readonly NewRow[]): Promise<readonly LoadedRow[]> {
     const columns = this.#columns;
-    const isGiven = (name: string) => columns.get(name)?.isComputed !== true;
+    const isWritable = (name: string) => columns.get(name)?.isComputed !== true;
     const { key } = this.#options;
     const given = [...(rows[0]?.fields.keys() ?? [])];
-    const sets = given.filter((name) => isGiven(name) && !key.columns.includes(name));
+    const sets = given.filter((name) => isWritable(name) && !key.columns.includes(name));
     const changed = await this.#update(client, rows, sets);
     const done = new Set(changed.map((row) => this.keyOf(row)));
     const rest = rows.filter((row) => !done.has(row.key));
     if (rest.length === 0) return changed;
     // The caller supplies the key, even if the table would otherwise generate it.
-    const numbered = key.columns.filter((name) => columns.get(name)?.isNumbered === true);
-    const names = given.filter((name) => isGiven(name) || numbered.includes(name));
+    const identities = key.columns.filter((name) => columns.get(name)?.isNumbered === true);
+    const names = given.filter((name) => isWritable(name) || identities.includes(name));
     const added = await this.#insert(client, rest, {
       names,
       sets,
-      isNumbered: numbered.length > 0,
+      isNumbered: identities.length > 0,
     });
     return [...changed, ...added];
   }
@@ -121,13 +124,13 @@ export class TableRows {
     sets: readonly string[],
   ): Promise<readonly LoadedRow[]> {
     const changes = sets.map((name) => `${this.#quoted(name)} = given.${this.#quoted(name)}`);
-    const isIt = this.#isSame("given");
+    const matches = this.#isSame("given");
     const given = this.#inputRowsSql(rows[0]);
     const text =
       changes.length === 0
-        ? `SELECT ${this.#result()} FROM ${this.#table} AS t, ${given} WHERE ${isIt}`
+        ? `SELECT ${this.#selectList()} FROM ${this.#table} AS t, ${given} WHERE ${matches}`
         : `UPDATE ${this.#table} AS t SET ${changes.join(", ")}
-           FROM ${given} WHERE ${isIt} RETURNING ${this.#result()}`;
+           FROM ${given} WHERE ${matches} RETURNING ${this.#selectList()}`;
     return (await client.query<LoadedRow>(text, [jsonOf(rows)])).rows;
   }
 
@@ -147,7 +150,7 @@ export class TableRows {
       INSERT INTO ${this.#table} AS t (${names}) ${how.isNumbered ? "OVERRIDING SYSTEM VALUE" : ""}
       SELECT ${names} FROM ${this.#inputRowsSql(rows[0])} ON CONFLICT (${keys})
       DO ${sets.length === 0 ? "NOTHING" : `UPDATE SET ${sets.join(", ")}`}
-      RETURNING ${this.#result()}`;
+      RETURNING ${this.#selectList()}`;
     return (await client.query<LoadedRow>(text, [jsonOf(rows)])).rows;
   }
 
@@ -161,7 +164,7 @@ export class TableRows {
    * and indexes. The transaction must be rolled back.
    */
   async dryRun(client: PoolClient): Promise<void> {
-    const sample = `SELECT ${this.#result()} FROM ${this.#table} AS t LIMIT 1`;
+    const sample = `SELECT ${this.#selectList()} FROM ${this.#table} AS t LIMIT 1`;
     const [row] = (await client.query<LoadedRow>(sample)).rows;
     const name = row && this.keyOf(row);
     const values = row?.texts.flatMap((text) => text ?? []) ?? [];
@@ -201,12 +204,12 @@ export class TableRows {
 
   /**
    * Deletes the rows with these keys, and returns them.
-   * @throws {KeptRowError} when a row was left unchanged
+   * @throws {RowNotDeletedError} when a row was left unchanged
    */
   async delete(client: PoolClient, keys: readonly Values[]): Promise<readonly LoadedRow[]> {
     const text = `
       DELETE FROM ${this.#table} AS t USING ${this.#inputRowsSql()}
-      WHERE ${this.#isSame("given")} RETURNING ${this.#result()}`;
+      WHERE ${this.#isSame("given")} RETURNING ${this.#selectList()}`;
     const { rows } = await client.query<LoadedRow>(text, [this.#keysJson(keys)]);
     const [column] = this.#columns.values();
     if (rows.length >= keys.length || column?.isStored !== true) return rows;
@@ -215,23 +218,23 @@ export class TableRows {
       SELECT FROM ${this.#table} AS t, ${this.#inputRowsSql()}
       WHERE ${this.#isSame("given")} AND age(t.xmin) > 0`;
     const left = await client.query(retained, [this.#keysJson(keys)]);
-    if (left.rows.length > 0) throw new KeptRowError();
+    if (left.rows.length > 0) throw new RowNotDeletedError();
     return rows;
   }
 
   /**
    * Returns the rows locked by other transactions, and locks the rest.
-   * @param isAll whether the rows will be deleted, which must also block references to them
+   * @param isDelete whether the rows will be deleted, which must also block references to them
    */
   async lockedRows(
     client: PoolClient,
     keys: readonly Values[],
-    isAll: boolean,
+    isDelete: boolean,
   ): Promise<ReadonlySet<string | null | undefined>> {
     const select = `
-      SELECT ${this.#result()} FROM ${this.#table} AS t, ${this.#inputRowsSql()}
+      SELECT ${this.#selectList()} FROM ${this.#table} AS t, ${this.#inputRowsSql()}
       WHERE ${this.#isSame("given")}`;
-    const free = `${select} FOR ${isAll ? "UPDATE" : "NO KEY UPDATE"} OF t SKIP LOCKED`;
+    const free = `${select} FOR ${isDelete ? "UPDATE" : "NO KEY UPDATE"} OF t SKIP LOCKED`;
     const own = (await client.query<LoadedRow>(free, [this.#keysJson(keys)])).rows;
     const all = (await client.query<LoadedRow>(select, [this.#keysJson(keys)])).rows;
     const lockedRows = new Set(all.map((row) => this.keyOf(row)));
@@ -251,7 +254,7 @@ export class TableRows {
       return `t.${name} = ${row.fields.has(column) ? `given.${name}` : `(${own})`}`;
     });
     const text = `
-      SELECT ${this.#result()} FROM ${this.#table} AS t, ${this.#inputRowsSql(row)}
+      SELECT ${this.#selectList()} FROM ${this.#table} AS t, ${this.#inputRowsSql(row)}
       WHERE ${same.join(" AND ")} LIMIT 1`;
     const [holder] = (await client.query<LoadedRow>(text, [jsonOf([row])])).rows;
     return holder && this.keyOf(holder);
@@ -272,7 +275,7 @@ export class TableRows {
   }
 
   /** The select list for a row. In text form, columns are formatted as in the WAL. */
-  #result(): string {
+  #selectList(): string {
     const { key, value } = this.#options;
     const texts = key.columns.map((name) => this.#textOf(name));
     // Without the star, this could refer to a column with the same name.
@@ -341,7 +344,7 @@ function jsonOf(rows: readonly NewRow[]): string {
 /**
  * @throws {RangeError} when PostgreSQL cannot store the text, and would reject the whole statement
  */
-export function textIn(value: Uint8Array): string {
+export function decodeText(value: Uint8Array): string {
   const text = fromUtf8(value);
   if (isUtf8(value) && !text.includes("\0")) return text;
   throw new RangeError(
@@ -349,7 +352,7 @@ export function textIn(value: Uint8Array): string {
   );
 }
 
-function jsonIn(text: string): string {
+function validateJson(text: string): string {
   try {
     JSON.parse(text);
     return text;

@@ -9,12 +9,12 @@ import { isRefusedCommit, serverCode } from "../../postgres/server-errors.js";
 import type { MappedTable } from "../origin-options.js";
 import { hiddenRows, hidesRows } from "../row-security.js";
 import { type Fence, OutdatedParts } from "./fence.js";
-import { keyValuesIn, RowBatch, untaken } from "./row-batch.js";
+import { keyValuesIn, RowBatch, skippedRowMessage } from "./row-batch.js";
 import { type Source, type SourceItem, UnknownOutcome } from "./source.js";
 import { type LoadedRow, type RowsOptions, TableRows } from "./table-rows.js";
 
 /** SQLSTATE class 22: the key is not a valid value of its column, so no such row exists. */
-const noValue = /^22/;
+const dataException = /^22/;
 /** How long the row visibility check is cached. */
 const visibilityTtlMs = 10_000;
 
@@ -30,7 +30,7 @@ export class TableSource implements Source {
   readonly #key: Template;
   readonly #table: MappedTable;
   /** The cached result of the row visibility check. */
-  #hides: { readonly answer: Promise<boolean>; readonly until: number } | undefined;
+  #visibilityCheck: { readonly result: Promise<boolean>; readonly until: number } | undefined;
 
   constructor({ database, fence, ...options }: TableSourceParts) {
     this.#database = database;
@@ -49,7 +49,7 @@ export class TableSource implements Source {
         if (item !== undefined) return item;
         if (row === undefined) isCertain = false;
       } catch (error) {
-        if (!noValue.test(serverCode(error) ?? "")) throw error;
+        if (!dataException.test(serverCode(error) ?? "")) throw error;
       }
     }
     if (!isCertain) await this.#requireRowVisibility();
@@ -59,13 +59,13 @@ export class TableSource implements Source {
   /** @throws {Error} when a row that was not found may exist anyway */
   async #requireRowVisibility(): Promise<void> {
     const now = performance.now();
-    if (this.#hides === undefined || this.#hides.until < now) {
-      const answer = hidesRows(this.#database, this.#table);
-      this.#hides = { answer, until: now + visibilityTtlMs };
+    if (this.#visibilityCheck === undefined || this.#visibilityCheck.until < now) {
+      const result = hidesRows(this.#database, this.#table);
+      this.#visibilityCheck = { result, until: now + visibilityTtlMs };
     }
-    const { answer } = this.#hides;
-    const hides = await answer.catch((error: unknown) => {
-      this.#hides = undefined;
+    const { result } = this.#visibilityCheck;
+    const hides = await result.catch((error: unknown) => {
+      this.#visibilityCheck = undefined;
       throw error;
     });
     if (hides) throw new Error(hiddenRows);
@@ -86,7 +86,7 @@ export class TableSource implements Source {
           ? await this.#rows.upsert(client, [{ key, fields }])
           : await this.#rows.delete(client, [values]);
         signal.throwIfAborted();
-        if (row === undefined && fields) throw new RangeError(untaken);
+        if (row === undefined && fields) throw new RangeError(skippedRowMessage);
         // A key such as 007 would write the row of key 7.
         const loaded = this.#itemOf(row, key);
         if (row !== undefined && loaded === undefined) {

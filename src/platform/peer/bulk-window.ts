@@ -5,75 +5,75 @@
 import type { Duration } from "../../base/time.js";
 
 /** Bytes between acknowledgements. The minimum applies until the sender requests more. */
-export const receiptBytes = { min: 8 * 1024, max: 256 * 1024 };
+export const ackIntervalBytes = { min: 8 * 1024, max: 256 * 1024 };
 /**
  * The smallest window delays a heartbeat by 100 ms at 2 Mbit/s. The largest is enough for 50 MB a
  * second at round trips of 150 ms.
  */
-const windowBytes = { min: 2 * receiptBytes.min, max: 8 * 1024 * 1024 };
+const windowBytes = { min: 2 * ackIntervalBytes.min, max: 8 * 1024 * 1024 };
 /** The queueing delay tolerated above the minimum round-trip time, or half that time if greater. */
 const queueMsMax: Duration = 40;
 
 export class BulkWindow {
   /** The acknowledgement interval in bytes, which is also the maximum size of a bulk frame. */
-  stepBytes = receiptBytes.min;
+  stepBytes = ackIntervalBytes.min;
   #size = windowBytes.min;
-  #unconfirmedBytes = 0;
+  #unackedBytes = 0;
   /**
    * Bytes sent since the last frame that triggers an acknowledgement, and those frames' send times.
    */
   #uncountedBytes = 0;
-  readonly #dueSince: number[] = [];
+  readonly #sendTimes: number[] = [];
   /** The round-trip time without queueing. */
   #minRttMs: Duration = Number.POSITIVE_INFINITY;
   /** Bytes that the window has delayed, which allow it to grow. */
   #neededBytes = 0;
-  #confirmedAt = Number.NEGATIVE_INFINITY;
+  #ackedAt = Number.NEGATIVE_INFINITY;
 
   /** Whether a queued frame of this size, or `stepBytes` of it, may be sent. */
   admits(bytes: number): boolean {
-    const isOpen = this.#unconfirmedBytes < this.#size;
+    const isOpen = this.#unackedBytes < this.#size;
     if (!isOpen || bytes > this.stepBytes) this.#neededBytes = this.#size;
     return isOpen;
   }
 
   /** @param now called only for frames that trigger an acknowledgement */
   sent(bytes: number, now: () => number): void {
-    this.#unconfirmedBytes += bytes;
+    this.#unackedBytes += bytes;
     this.#uncountedBytes += bytes;
     if (this.#uncountedBytes < this.stepBytes) return;
     this.#uncountedBytes = 0;
-    this.#dueSince.push(now());
+    this.#sendTimes.push(now());
   }
 
   /** Returns whether `stepBytes` has changed, which the next frame must then announce. */
   confirmed(bytes: number, now: number): boolean {
-    this.#unconfirmedBytes = Math.max(0, this.#unconfirmedBytes - bytes);
-    const sentAt = this.#dueSince.shift();
+    this.#unackedBytes = Math.max(0, this.#unackedBytes - bytes);
+    const sentAt = this.#sendTimes.shift();
     if (sentAt === undefined) return false;
     // A window that the link has just delivered this quickly is safe, and saves acknowledgements.
-    if (bytes * queueMsMax > this.#size * (now - this.#confirmedAt)) this.#neededBytes = this.#size;
-    this.#confirmedAt = now;
+    if (bytes * queueMsMax > this.#size * (now - this.#ackedAt)) this.#neededBytes = this.#size;
+    this.#ackedAt = now;
     this.#resize(bytes, now - sentAt);
     const before = this.stepBytes;
     // Four acknowledgements per window keep the link busy while one is in transit.
     const quarter = 1 << (29 - Math.clz32(this.#size));
-    this.stepBytes = Math.max(receiptBytes.min, Math.min(receiptBytes.max, quarter));
+    this.stepBytes = Math.max(ackIntervalBytes.min, Math.min(ackIntervalBytes.max, quarter));
     return this.stepBytes !== before;
   }
 
-  #resize(bytes: number, tookMs: Duration): void {
-    const quickestMs = Math.min(this.#minRttMs, tookMs);
+  #resize(bytes: number, rttMs: Duration): void {
+    const minRttMs = Math.min(this.#minRttMs, rttMs);
     const growth = Math.min(bytes, this.#neededBytes);
-    this.#minRttMs = quickestMs;
+    this.#minRttMs = minRttMs;
     this.#neededBytes -= growth;
-    if (tookMs <= quickestMs + Math.max(queueMsMax, quickestMs / 2)) {
+    if (rttMs <= minRttMs + Math.max(queueMsMax, minRttMs / 2)) {
       this.#size = Math.min(windowBytes.max, this.#size + growth);
     } else if (this.#size > windowBytes.min) {
       this.#size = Math.max(windowBytes.min, this.#size - bytes / 2);
     } else {
       // Almost nothing is queued, so the latency of the path itself has increased.
-      this.#minRttMs = tookMs;
+      this.#minRttMs = rttMs;
     }
   }
 }

@@ -95,7 +95,7 @@ export class LaneQueue {
     own.bytes = bytes;
     this.#queuedBytes += theirs.bytes;
     other.#shift(theirs);
-    other.#spare(theirs.writer);
+    other.#recycle(theirs.writer);
   }
 
   /** Writes as much as the connection accepts now. */
@@ -139,20 +139,24 @@ export class LaneQueue {
     frame.sealed = written;
     if (!isRemote || !this.#compression.shouldCompress(written.length)) return written;
     frame.sealed = "compressing";
-    this.#compression.compress(written, (smaller) => {
-      frame.sealed = smaller;
+    this.#compression.compress(written, (compressed) => {
+      frame.sealed = compressed;
       this.#resume();
     });
     return frame.sealed;
   }
 
-  #writePart(connection: PeerConnection, frame: Frame, whole: Buffer, partBytes: number): void {
+  #writePart(connection: PeerConnection, frame: Frame, encoded: Buffer, partBytes: number): void {
     const writer = this.#writers.pop() ?? new FrameWriter();
-    writePart(writer, whole.subarray(this.#partsBytes, this.#partsBytes + partBytes), whole.length);
+    writePart(
+      writer,
+      encoded.subarray(this.#partsBytes, this.#partsBytes + partBytes),
+      encoded.length,
+    );
     this.#partsBytes += partBytes;
-    if (this.#partsBytes >= whole.length) {
+    if (this.#partsBytes >= encoded.length) {
       this.#shift(frame);
-      this.#spare(frame.writer);
+      this.#recycle(frame.writer);
     }
     this.#write(connection, writer.written, writer);
   }
@@ -164,7 +168,7 @@ export class LaneQueue {
     this.#framesInFlight++;
     connection.write(bytes, () => {
       if (this.#connection !== connection) return;
-      this.#spare(writer);
+      this.#recycle(writer);
       this.#framesInFlight--;
       if (this.#frames.length > 0) this.#resume();
     });
@@ -176,7 +180,7 @@ export class LaneQueue {
     this.#partsBytes = 0;
   }
 
-  #spare(writer: FrameWriter): void {
+  #recycle(writer: FrameWriter): void {
     writer.reset();
     if (this.#writers.length < spareWritersMax) this.#writers.push(writer);
   }

@@ -8,7 +8,7 @@ import type { NodeId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import type { PeerProcess } from "../../ports/peer-transport.js";
 import type { CloseStatus, FrameListener, FrameStream } from "../../stream/frame-stream.js";
-import { BulkWindow, receiptBytes } from "./bulk-window.js";
+import { ackIntervalBytes, BulkWindow } from "./bulk-window.js";
 import { decodePeerFrame, encodePeerFrame } from "./peer-frames.js";
 import { factsOf, type HelloFacts } from "./peer-hello.js";
 
@@ -37,7 +37,7 @@ export type ConnectionOptions = {
   readonly events: ConnectionEvents;
 };
 
-const plainCloseStatus: CloseStatus = { code: status.OK, details: "" };
+const normalClose: CloseStatus = { code: status.OK, details: "" };
 const ignore = (): void => undefined;
 const now = (): number => performance.now();
 
@@ -80,7 +80,7 @@ export class PeerConnection implements FrameListener {
    */
   admission: "welcome" | "beside" | undefined;
   /** Whether the peer accepts messages on this connection. */
-  isListenedTo: boolean;
+  canSend: boolean;
   /** Whether both sides continue with another connection as soon as this one has ended. */
   isRetiring = false;
   /** Whether the peer has retired its own connection in favor of this one. */
@@ -89,11 +89,11 @@ export class PeerConnection implements FrameListener {
   readonly #events: ConnectionEvents;
   readonly #window = new BulkWindow();
   /** Bytes received since the last acknowledgement, and the interval that the peer requested. */
-  #unconfirmedBytes = 0;
-  #receiptBytes = receiptBytes.min;
+  #unackedBytes = 0;
+  #ackIntervalBytes = ackIntervalBytes.min;
   /** The frame being reassembled, and the bytes received so far. */
   #reassembled: Buffer | undefined;
-  #wholeBytes = 0;
+  #reassembledBytes = 0;
   #isEnded = false;
 
   constructor({ stream, peer, hello, isDialed, isBidirectional, events }: ConnectionOptions) {
@@ -101,7 +101,7 @@ export class PeerConnection implements FrameListener {
     this.facts = factsOf(hello);
     this.lane = hello.lane;
     this.isDialed = isDialed;
-    this.isListenedTo = isDialed;
+    this.canSend = isDialed;
     this.supportsFragments = hello.twoWay;
     // Only the process identifiers show that two connections lead to the same process.
     this.isBidirectional = isBidirectional && hello.twoWay && hello.process !== "";
@@ -120,9 +120,9 @@ export class PeerConnection implements FrameListener {
     return this.supportsFragments ? 4 * this.#window.stepBytes : Number.POSITIVE_INFINITY;
   }
 
-  write(frame: Buffer, taken: () => void = ignore): void {
+  write(frame: Buffer, onWritten: () => void = ignore): void {
     if (this.supportsFragments) this.#window.sent(frame.length, now);
-    this.#stream.write(frame, taken);
+    this.#stream.write(frame, onWritten);
   }
 
   /** Notifies the peer that it may also send on this connection. */
@@ -139,7 +139,7 @@ export class PeerConnection implements FrameListener {
   end(closeStatus?: CloseStatus): void {
     if (this.#isEnded) return;
     this.#stream.end(closeStatus);
-    this.closed(closeStatus ?? plainCloseStatus);
+    this.closed(closeStatus ?? normalClose);
   }
 
   closed(closeStatus: CloseStatus): void {
@@ -156,10 +156,10 @@ export class PeerConnection implements FrameListener {
     if (frame.messages.length > 0 || frame.compressed.length > 0) this.#deliver(frame);
     else this.#handleControlFrame(frame);
     if (!this.supportsFragments) return;
-    this.#unconfirmedBytes += bytes.length;
-    if (this.#unconfirmedBytes < this.#receiptBytes || this.#isEnded || this.isRetiring) return;
-    this.write(encodePeerFrame({ receipt: this.#unconfirmedBytes }));
-    this.#unconfirmedBytes = 0;
+    this.#unackedBytes += bytes.length;
+    if (this.#unackedBytes < this.#ackIntervalBytes || this.#isEnded || this.isRetiring) return;
+    this.write(encodePeerFrame({ receipt: this.#unackedBytes }));
+    this.#unackedBytes = 0;
   }
 
   #decode(bytes: Buffer): cache.v1.PeerFrame | undefined {
@@ -174,15 +174,15 @@ export class PeerConnection implements FrameListener {
 
   #handleControlFrame(frame: cache.v1.PeerFrame): void {
     const { part, wholeBytes, receipt, listens, retires } = frame;
-    if (part.length > 0) this.#takePart(part, wholeBytes);
-    else if (frame.receiptBytes > 0) this.#receiptBytes = frame.receiptBytes;
+    if (part.length > 0) this.#receiveFragment(part, wholeBytes);
+    else if (frame.receiptBytes > 0) this.#ackIntervalBytes = frame.receiptBytes;
     else if (receipt > 0) {
       if (this.#window.confirmed(receipt, now()) && !this.isRetiring) {
         this.write(encodePeerFrame({ receiptBytes: this.#window.stepBytes }));
       }
       this.#events.opened(this);
     } else if (listens && this.isBidirectional) {
-      this.isListenedTo = true;
+      this.canSend = true;
       this.#events.opened(this);
     } else if (retires && !this.isDialed) {
       // The stream closes once the peer has read to its end. Later messages must wait until then.
@@ -192,22 +192,22 @@ export class PeerConnection implements FrameListener {
     }
   }
 
-  #takePart(part: Uint8Array, wholeBytes: number): void {
-    const filled = this.#wholeBytes + part.length;
+  #receiveFragment(part: Uint8Array, wholeBytes: number): void {
+    const filled = this.#reassembledBytes + part.length;
     const isValid =
       wholeBytes === (this.#reassembled?.length ?? wholeBytes) && filled <= wholeBytes;
     if (!isValid || wholeBytes > peerFrameBytesMax) {
       this.#refuse("inconsistent frame fragments");
       return;
     }
-    const whole = this.#reassembled ?? bufferOf(wholeBytes);
-    whole.set(part, this.#wholeBytes);
+    const buffer = this.#reassembled ?? bufferOf(wholeBytes);
+    buffer.set(part, this.#reassembledBytes);
     const isComplete = filled === wholeBytes;
-    this.#reassembled = isComplete ? undefined : whole;
-    this.#wholeBytes = isComplete ? 0 : filled;
-    const frame = isComplete ? this.#decode(whole) : undefined;
+    this.#reassembled = isComplete ? undefined : buffer;
+    this.#reassembledBytes = isComplete ? 0 : filled;
+    const frame = isComplete ? this.#decode(buffer) : undefined;
     if (frame !== undefined) this.#deliver(frame);
-    if (isComplete) releaseLargeBuffer(whole.buffer);
+    if (isComplete) releaseLargeBuffer(buffer.buffer);
   }
 
   #refuse(details: string): void {

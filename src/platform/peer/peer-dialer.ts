@@ -54,7 +54,7 @@ export class PeerDialer {
   #lostAt = 0;
   #isOneWayReported = false;
   /** The last reported reason for rejecting the connection. */
-  #blocker: string | undefined;
+  #lastRejection: string | undefined;
   /** Tried round-robin until the peer responds. */
   #addresses: readonly string[];
   #addressIndex = 0;
@@ -85,15 +85,15 @@ export class PeerDialer {
    * Sets the peer's possible addresses. New ones are tried at once, but an open connection is
    * replaced only for a new likeliest address.
    */
-  check(addresses: readonly string[]): void {
-    const [present, before] = [this.address, this.#addresses];
+  setAddresses(addresses: readonly string[]): void {
+    const [current, before] = [this.address, this.#addresses];
     this.#addresses = addresses;
     const isMoved = addresses[0] !== before[0];
     const fresh = addresses.findIndex((address) => !before.includes(address));
     const isOpen = this.#connection !== undefined;
-    const stays = !isMoved && (fresh < 0 || isOpen) && addresses.includes(present);
-    this.#addressIndex = stays ? addresses.indexOf(present) : isMoved ? 0 : Math.max(0, fresh);
-    if (present === this.address) return;
+    const stays = !isMoved && (fresh < 0 || isOpen) && addresses.includes(current);
+    this.#addressIndex = stays ? addresses.indexOf(current) : isMoved ? 0 : Math.max(0, fresh);
+    if (current === this.address) return;
     this.disconnect();
     this.#failures = 0;
     this.#connect();
@@ -130,7 +130,7 @@ export class PeerDialer {
     if (connection !== this.#connection) return;
     clearTimeout(this.#timer);
     this.#connection = successor;
-    if (successor === undefined) this.#failed(closeStatus);
+    if (successor === undefined) this.#onClosed(closeStatus);
   }
 
   /** Cancels the attempt or the backoff, or closes the connection. */
@@ -161,7 +161,7 @@ export class PeerDialer {
         return this.#onConnected(this.#options.open(parts));
       },
       (closeStatus) => {
-        if (this.#stream === stream) this.#failed(closeStatus);
+        if (this.#stream === stream) this.#onClosed(closeStatus);
       },
     );
     this.#timer = setTimeout(() => this.#reconnectLater("no answer"), helloMsMax);
@@ -173,7 +173,7 @@ export class PeerDialer {
     const { hello, peer } = this.#options;
     const blocker =
       response?.from === peer
-        ? hello.blocker(peer, factsOf(response))
+        ? hello.rejectionReason(peer, factsOf(response))
         : `the response is not a handshake from ${peer}`;
     if (blocker !== undefined) this.#refuse(blocker);
     return blocker === undefined;
@@ -183,7 +183,7 @@ export class PeerDialer {
     clearTimeout(this.#timer);
     this.#stream = undefined;
     this.#connection = connection;
-    this.#blocker = undefined;
+    this.#lastRejection = undefined;
     this.#failures = 0;
     this.#isOneWayReported = false;
     if (connection.isBidirectional) this.#listen(connection);
@@ -200,7 +200,7 @@ export class PeerDialer {
     else this.#timer = setTimeout(() => this.#listen(connection), retryMs);
   }
 
-  #failed({ code, details }: CloseStatus): void {
+  #onClosed({ code, details }: CloseStatus): void {
     const why = code === status.OK ? "the peer ended the stream" : details;
     if (code === status.FAILED_PRECONDITION) {
       this.#refuse(why);
@@ -214,9 +214,9 @@ export class PeerDialer {
   /** Disconnects, and logs the reason once: only an operator can fix it. */
   #refuse(blocker: string): void {
     const { logger, peer } = this.#options;
-    const isNew = blocker !== this.#blocker;
+    const isNew = blocker !== this.#lastRejection;
     if (isNew) logger.warn("peer handshake failed", { peer, why: blocker });
-    this.#blocker = blocker;
+    this.#lastRejection = blocker;
     this.#reconnectLater(blocker);
   }
 

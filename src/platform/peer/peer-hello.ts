@@ -63,16 +63,16 @@ export class Handshake {
    * Why the connection must be rejected: the nodes belong to different clusters ⚑, or one does not
    * support the other's cluster version. A new node has none yet, so the higher version applies.
    */
-  blocker(peer: NodeId, theirs: HelloFacts): string | undefined {
-    const { cluster } = theirs;
+  rejectionReason(peer: NodeId, remote: HelloFacts): string | undefined {
+    const { cluster } = remote;
     if (cluster !== "" && this.cluster !== "" && cluster !== this.cluster) {
       if (isSuccessor(cluster, this.cluster)) this.successor = clusterId(cluster);
       return `${peer} belongs to cluster ${cluster}, but ${this.#self} to ${this.cluster}`;
     }
-    const version = Math.max(this.#version, theirs.version);
+    const version = Math.max(this.#version, remote.version);
     const tooOld = [
       { node: this.#self, versions: this.#facts.versions },
-      { node: peer, versions: theirs.versions },
+      { node: peer, versions: remote.versions },
     ].find(({ versions }) => !supportsVersion(versions, version));
     if (tooOld === undefined) return undefined;
     const { node, versions } = tooOld;

@@ -87,8 +87,8 @@ export class PeerLink {
   }
 
   /** Sets the peer's possible addresses, the likeliest first. */
-  check(addresses: readonly string[]): void {
-    this.#dialer.check(addresses);
+  setAddresses(addresses: readonly string[]): void {
+    this.#dialer.setAddresses(addresses);
   }
 
   /** Skips the backoff. Call it when the peer is known to be alive. */
@@ -131,16 +131,16 @@ export class PeerLink {
   /** Chooses the sending connection, and retires a second connection to the same process. */
   selectConnection(): void {
     const { offers, yields } = this.#options;
-    const reached = this.#dialer.connection;
-    const carrier = this.#active;
-    if (reached === undefined) {
+    const dialed = this.#dialer.connection;
+    const active = this.#active;
+    if (dialed === undefined) {
       // A process that is only provisionally admitted may be a duplicate of the peer's node ID.
-      this.#use(carrier ?? offers().find(({ admission }) => admission === "welcome"));
+      this.#use(active ?? offers().find(({ admission }) => admission === "welcome"));
       return;
     }
-    this.#use(carrier?.peerProcess.process === reached.peerProcess.process ? carrier : reached);
-    const isSpare = yields && reached.isDialed && !reached.isRetiring;
-    if (isSpare && this.#successorOf(reached) !== undefined) this.#dialer.retire();
+    this.#use(active?.peerProcess.process === dialed.peerProcess.process ? active : dialed);
+    const isRedundant = yields && dialed.isDialed && !dialed.isRetiring;
+    if (isRedundant && this.#successorOf(dialed) !== undefined) this.#dialer.retire();
   }
 
   /** Called when a connection to the peer closes. */
@@ -181,10 +181,10 @@ export class PeerLink {
       .find((offer) => offer.peerProcess.process === peerProcess.process);
   }
 
-  #use(carrier: PeerConnection | undefined): void {
-    if (carrier !== this.#active) this.#silentSince = undefined;
-    this.#active = carrier;
-    if (carrier !== undefined) this.#scheduleFlush();
+  #use(active: PeerConnection | undefined): void {
+    if (active !== this.#active) this.#silentSince = undefined;
+    this.#active = active;
+    if (active !== undefined) this.#scheduleFlush();
     else if (!this.#dialer.mayConnectSoon) this.#clear();
   }
 
@@ -233,17 +233,17 @@ export class PeerLink {
   };
 
   readonly #flush = (): void => {
-    const carrier = this.#active;
-    if (carrier === undefined || carrier.isRetiring || this.#isEmpty()) return;
+    const active = this.#active;
+    if (active === undefined || active.isRetiring || this.#isEmpty()) return;
     if (this.#isPeerSilent(performance.now())) {
-      carrier.end({ code: status.UNAVAILABLE, details: "the peer stopped responding" });
+      active.end({ code: status.UNAVAILABLE, details: "the peer stopped responding" });
       return;
     }
     this.#control.join(this.#bulk);
     if (this.#bulk.isEmpty) this.#control.join(this.#calls);
-    this.#control.flush(carrier, this.isRemote);
-    if (!this.isRemote) this.#bulk.join(this.#calls, carrier);
-    this.#flushBulk(carrier);
+    this.#control.flush(active, this.isRemote);
+    if (!this.isRemote) this.#bulk.join(this.#calls, active);
+    this.#flushBulk(active);
     if (this.#isEmpty()) return;
     // Check again later, in case the peer stops reading and no further send triggers a flush.
     this.#stallTimer ??= setTimeout(() => {
@@ -257,15 +257,15 @@ export class PeerLink {
   }
 
   /** On a slow link, neither queue waits for more than one frame of the other. */
-  #flushBulk(carrier: PeerConnection): void {
+  #flushBulk(active: PeerConnection): void {
     const bulk = this.#bulk;
     const calls = this.#calls;
     for (;;) {
       const first = this.#isCallsTurn ? calls : bulk;
       const second = this.#isCallsTurn ? bulk : calls;
       let writer = first;
-      if (!first.writeNext(carrier, this.isRemote, second)) {
-        if (!second.writeNext(carrier, this.isRemote, first)) return;
+      if (!first.writeNext(active, this.isRemote, second)) {
+        if (!second.writeNext(active, this.isRemote, first)) return;
         writer = second;
       }
       this.#isCallsTurn = writer === bulk && !calls.isEmpty;

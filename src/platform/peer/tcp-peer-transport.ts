@@ -4,7 +4,7 @@
 import { status } from "@grpc/grpc-js";
 import type { cache } from "../../gen/messages.js";
 import { type CertifiedNode, certifies } from "../../model/certified-name.js";
-import { type ClusterVersion, spokenVersions } from "../../model/cluster-version.js";
+import { type ClusterVersion, supportedVersions } from "../../model/cluster-version.js";
 import { type ClusterId, isNodeId, type NodeId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import type { Logger } from "../../ports/logger.js";
@@ -77,7 +77,7 @@ export class TcpPeerTransport implements PeerTransport {
   constructor(options: TcpPeerTransportOptions) {
     this.#options = options;
     const { self, address = "" } = options;
-    this.#facts = options.facts ?? { versions: spokenVersions, holdsVersion: false };
+    this.#facts = options.facts ?? { versions: supportedVersions, holdsVersion: false };
     this.#hello = new Handshake(self, this.#facts, address);
   }
 
@@ -114,7 +114,7 @@ export class TcpPeerTransport implements PeerTransport {
     if (this.#closed || node === this.#options.self) return;
     const link = this.#links.get(node);
     if (link === undefined) this.#links.set(node, this.#link(node, addresses));
-    else link.check(addresses);
+    else link.setAddresses(addresses);
   }
 
   setLease(ms: number): void {
@@ -153,7 +153,7 @@ export class TcpPeerTransport implements PeerTransport {
   /** Disconnects peers whose cluster or version is no longer compatible. */
   #disconnectRejected(): void {
     for (const connection of [...this.#connections]) {
-      const details = this.#hello.blocker(connection.peerProcess.node, connection.facts);
+      const details = this.#hello.rejectionReason(connection.peerProcess.node, connection.facts);
       if (details !== undefined) connection.end({ code: status.FAILED_PRECONDITION, details });
     }
   }
@@ -168,9 +168,9 @@ export class TcpPeerTransport implements PeerTransport {
     return this.#links.get(node)?.facts !== undefined;
   }
 
-  /** @param proven the node ID in the caller's certificate; undefined if none was required */
-  accept(stream: FrameStream, proven?: CertifiedNode): void {
-    awaitHello(stream, (hello) => this.#acceptHello(stream, hello, proven));
+  /** @param certified the node ID in the caller's certificate; undefined if none was required */
+  accept(stream: FrameStream, certified?: CertifiedNode): void {
+    awaitHello(stream, (hello) => this.#acceptHello(stream, hello, certified));
   }
 
   /** Ends all connections. Nothing is sent or received afterwards. */
@@ -195,7 +195,7 @@ export class TcpPeerTransport implements PeerTransport {
       yields: peer < self,
       offers: () => {
         return this.#inboundFrom(peer).filter((one) => {
-          return !one.isDialed && one.isListenedTo && !one.isRetiring;
+          return !one.isDialed && one.canSend && !one.isRetiring;
         });
       },
       queueBytesMax,
@@ -250,9 +250,9 @@ export class TcpPeerTransport implements PeerTransport {
   #acceptHello(
     stream: FrameStream,
     hello: cache.v1.PeerHello | undefined,
-    proven: CertifiedNode | undefined,
+    certified: CertifiedNode | undefined,
   ): PeerConnection | undefined {
-    const problem = this.#problemOf(hello, proven);
+    const problem = this.#problemOf(hello, certified);
     if (problem !== undefined || !hello || !isNodeId(hello.from)) {
       // Shutdown is temporary. Any other problem persists until an operator fixes it.
       const code = this.#closed ? status.UNAVAILABLE : status.FAILED_PRECONDITION;
@@ -276,7 +276,7 @@ export class TcpPeerTransport implements PeerTransport {
       if (isReplaced && older.peerProcess.process === process) older.end();
     }
     // A node with TLS sends nothing to an unauthenticated caller.
-    const isBidirectional = this.#options.tls === undefined || proven !== undefined;
+    const isBidirectional = this.#options.tls === undefined || certified !== undefined;
     const connection = this.#open({ stream, peer, hello, isDialed: false, isBidirectional });
     connection.admission = admission;
     // A returning peer sends requests at once, and the responses must not wait for a backoff.
@@ -306,17 +306,17 @@ export class TcpPeerTransport implements PeerTransport {
 
   #problemOf(
     hello: cache.v1.PeerHello | undefined,
-    proven: CertifiedNode | undefined,
+    certified: CertifiedNode | undefined,
   ): string | undefined {
     const { self } = this.#options;
     if (this.#closed) return `${self} is shutting down`;
     if (!hello) return "the first frame must be a handshake";
     if (hello.to !== self) return `connected to the wrong node: this is ${self}, not ${hello.to}`;
     if (!isNodeId(hello.from)) return "the sender has no valid node id";
-    if (proven !== undefined && !certifies(proven, hello.from)) {
-      return `the sender claims to be ${hello.from}, but its certificate names ${proven.name}`;
+    if (certified !== undefined && !certifies(certified, hello.from)) {
+      return `the sender claims to be ${hello.from}, but its certificate names ${certified.name}`;
     }
-    return this.#hello.blocker(hello.from, factsOf(hello));
+    return this.#hello.rejectionReason(hello.from, factsOf(hello));
   }
 
   #messagesOf(from: NodeId, frame: cache.v1.PeerFrame): readonly cache.v1.PeerMessage[] {

@@ -17,7 +17,7 @@ import type { Items } from "../types/items.js";
 import { everyKey, itemCommands } from "./command.js";
 
 const none = emptyBytes;
-const noOffset = "ERR bit offset is not an integer or out of range";
+const invalidOffset = "ERR bit offset is not an integer or out of range";
 
 function bitAt(value: Uint8Array, at: number): 0 | 1 {
   return ((value[at >>> 3] ?? 0) >> (7 - (at & 7))) & 1 ? 1 : 0;
@@ -31,9 +31,9 @@ function putBit(value: Uint8Array, at: number, bit: number): void {
 
 /** @throws {CommandError} when the offset is out of range */
 function offsetOf(arg: Uint8Array | undefined): number {
-  const offset = Number(bigintOf(arg, noOffset));
-  if (offset < 0) throw new CommandError(noOffset);
-  requireLength((offset + 1) / 8, noOffset);
+  const offset = Number(bigintOf(arg, invalidOffset));
+  if (offset < 0) throw new CommandError(invalidOffset);
+  requireLength((offset + 1) / 8, invalidOffset);
   return offset;
 }
 
@@ -46,9 +46,9 @@ function grownTo(value: Uint8Array, bits: number): Uint8Array {
 
 function setbit(items: Items, [, key = none, offsetArg, given]: Args): Reply {
   const offset = offsetOf(offsetArg);
-  const noBit = "ERR bit is not an integer or out of range";
-  const bit = Number(bigintOf(given, noBit));
-  if (bit !== 0 && bit !== 1) throw new CommandError(noBit);
+  const invalidBit = "ERR bit is not an integer or out of range";
+  const bit = Number(bigintOf(given, invalidBit));
+  if (bit !== 0 && bit !== 1) throw new CommandError(invalidBit);
   const value = grownTo(items.text(key) ?? none, offset + 1);
   const old = bitAt(value, offset);
   putBit(value, offset, bit);
@@ -70,7 +70,7 @@ function bitsBetween(
 }
 
 /** The number of bits that are set in each byte. */
-const bitsOf = Uint8Array.from(
+const popCounts = Uint8Array.from(
   { length: 256 },
   (_, byte) => byte.toString(2).replace(/0/g, "").length,
 );
@@ -84,7 +84,7 @@ function bitcount(items: Items, args: Args): Reply {
   let [at, end] = bitsBetween(value, { from, to, unit: upper(unit) });
   if (from < 0 && to < 0 && from > to) return 0;
   for (; at < end && (at & 7) !== 0; at++) count += bitAt(value, at);
-  for (; at + 8 <= end; at += 8) count += bitsOf[value[at >>> 3] ?? 0] ?? 0;
+  for (; at + 8 <= end; at += 8) count += popCounts[value[at >>> 3] ?? 0] ?? 0;
   for (; at < end; at++) count += bitAt(value, at);
   return count;
 }
@@ -99,9 +99,9 @@ function bitpos(items: Items, args: Args): Reply {
   const value = items.text(key);
   const [first, end] = bitsBetween(value ?? none, { from, to, unit: upper(unit) });
   if (value === undefined) return bit === 1 ? -1 : 0;
-  const without = bit === 1 ? 0x00 : 0xff;
+  const skippedByte = bit === 1 ? 0x00 : 0xff;
   for (let at = first; at < end; at++) {
-    while ((at & 7) === 0 && at + 8 < end && value[at >>> 3] === without) at += 8;
+    while ((at & 7) === 0 && at + 8 < end && value[at >>> 3] === skippedByte) at += 8;
     if (bitAt(value, at) === bit) return at;
   }
   // Without an end argument, the string is treated as padded with zeros.
@@ -164,11 +164,11 @@ function fieldOf(type: Uint8Array | undefined, offsetArg: Uint8Array | undefined
     const hint = "Use something like i16 u8. Note that u64 is not supported but i64 is.";
     throw new CommandError(`ERR Invalid bitfield type. ${hint}`);
   }
-  const isCounted = offsetArg?.[0] === "#".charCodeAt(0);
-  const given = Number(bigintOf(isCounted ? offsetArg?.subarray(1) : offsetArg, noOffset));
-  const at = isCounted ? given * width : given;
-  if (at < 0) throw new CommandError(noOffset);
-  requireLength((at + width) / 8, noOffset);
+  const isFieldIndex = offsetArg?.[0] === "#".charCodeAt(0);
+  const given = Number(bigintOf(isFieldIndex ? offsetArg?.subarray(1) : offsetArg, invalidOffset));
+  const at = isFieldIndex ? given * width : given;
+  if (at < 0) throw new CommandError(invalidOffset);
+  requireLength((at + width) / 8, invalidOffset);
   return { isSigned: sign === "I", width, at };
 }
 
@@ -243,9 +243,9 @@ const bitfield =
   (items: Items, args: Args): Reply => {
     const [, key = none] = args;
     const tasks = fieldTasks(args, mayWrite);
-    const present = items.text(key) ?? none;
+    const current = items.text(key) ?? none;
     const ends = tasks.map(({ kind, field }) => (kind === "GET" ? 0 : field.at + field.width));
-    const value = grownTo(present, Math.max(0, ...ends));
+    const value = grownTo(current, Math.max(0, ...ends));
     const replies = tasks.map(({ kind, field, by, overflow }): Reply => {
       const old = readField(value, field);
       if (kind === "GET") return old;

@@ -25,7 +25,7 @@ function run(items: Items, name: string, args: Args): Reply {
  * Converts a timeout argument from seconds to milliseconds; 0 means no timeout.
  * @throws {CommandError} when the timeout is invalid
  */
-function secondsOf(arg: Uint8Array = none): number {
+function timeoutMsOf(arg: Uint8Array = none): number {
   const text = textOf(arg);
   const isNumber = /^(?:[+-]?(?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?|0x[\da-f]+)$/i.test(text);
   const ms = Math.ceil(Number(text) * 1000);
@@ -44,17 +44,17 @@ function blockOn(items: Items, keys: Args, kind: Kind): Reply {
 /** The keys that may have elements. After blocking, a value of another type is not an error. */
 function usable(items: Items, keys: Args, kind: Kind): Args {
   return keys.filter((key) => {
-    const present = items.kind(key);
-    if (present === kind) return true;
-    if (present !== "none" && !items.hasWaited) throw new CommandError(wrongType);
+    const actual = items.kind(key);
+    if (actual === kind) return true;
+    if (actual !== "none" && !items.hasWaited) throw new CommandError(wrongType);
     return false;
   });
 }
 
 /** Pops one element from the first non-empty key. */
-function take(name: string, kind: Kind): ItemCommand["run"] {
+function popOne(name: string, kind: Kind): ItemCommand["run"] {
   return (items, args) => {
-    secondsOf(args.at(-1));
+    timeoutMsOf(args.at(-1));
     const keys = args.slice(1, -1);
     for (const key of keys) {
       if (usable(items, [key], kind).length === 0) continue;
@@ -68,7 +68,7 @@ function take(name: string, kind: Kind): ItemCommand["run"] {
 /** Pops several elements from the first non-empty key. */
 function popMany(name: string, kind: Kind): ItemCommand["run"] {
   return (items, args) => {
-    secondsOf(args[1]);
+    timeoutMsOf(args[1]);
     const { keys, rest } = keysAfterCount(args, 2);
     const requested = items.hasWaited ? usable(items, keys, kind) : keys;
     const count = bytesOf(String(requested.length));
@@ -81,7 +81,7 @@ function popMany(name: string, kind: Kind): ItemCommand["run"] {
 function move(name: string): ItemCommand["run"] {
   return (items, args) => {
     const [, from = none, ...rest] = args.slice(0, -1);
-    secondsOf(args.at(-1));
+    timeoutMsOf(args.at(-1));
     const isUsable = usable(items, [from], "list").length > 0;
     const moved = isUsable ? run(items, name, [from, ...rest]) : null;
     if (moved === null) blockOn(items, [from], "list");
@@ -89,22 +89,22 @@ function move(name: string): ItemCommand["run"] {
   };
 }
 
-const last = { writes: true, waitMs: (args: Args) => secondsOf(args.at(-1)) } as const;
-const first = { writes: true, waitMs: (args: Args) => secondsOf(args[1]) } as const;
-const each = { ...last, keys: { first: 1, last: -2, step: 1 } } as const;
-const two = { ...last, keys: { first: 1, last: 2, step: 1 } } as const;
-const counted = { ...first, keys: { count: 2 } } as const;
+const timeoutLast = { writes: true, waitMs: (args: Args) => timeoutMsOf(args.at(-1)) } as const;
+const timeoutFirst = { writes: true, waitMs: (args: Args) => timeoutMsOf(args[1]) } as const;
+const anyKey = { ...timeoutLast, keys: { first: 1, last: -2, step: 1 } } as const;
+const twoKeys = { ...timeoutLast, keys: { first: 1, last: 2, step: 1 } } as const;
+const counted = { ...timeoutFirst, keys: { count: 2 } } as const;
 
 export const blockingListCommands = itemCommands("list", {
-  blpop: [-3, "Blocking variant of LPOP.", { ...each, run: take("lpop", "list") }],
-  brpop: [-3, "Blocking variant of RPOP.", { ...each, run: take("rpop", "list") }],
-  blmove: [6, "Blocking variant of LMOVE.", { ...two, run: move("lmove") }],
-  brpoplpush: [4, "Blocking variant of RPOPLPUSH.", { ...two, run: move("rpoplpush") }],
+  blpop: [-3, "Blocking variant of LPOP.", { ...anyKey, run: popOne("lpop", "list") }],
+  brpop: [-3, "Blocking variant of RPOP.", { ...anyKey, run: popOne("rpop", "list") }],
+  blmove: [6, "Blocking variant of LMOVE.", { ...twoKeys, run: move("lmove") }],
+  brpoplpush: [4, "Blocking variant of RPOPLPUSH.", { ...twoKeys, run: move("rpoplpush") }],
   blmpop: [-5, "Blocking variant of LMPOP.", { ...counted, run: popMany("lmpop", "list") }],
 });
 
 export const blockingSetCommands = itemCommands("sorted-set", {
-  bzpopmin: [-3, "Blocking variant of ZPOPMIN.", { ...each, run: take("zpopmin", "zset") }],
-  bzpopmax: [-3, "Blocking variant of ZPOPMAX.", { ...each, run: take("zpopmax", "zset") }],
+  bzpopmin: [-3, "Blocking variant of ZPOPMIN.", { ...anyKey, run: popOne("zpopmin", "zset") }],
+  bzpopmax: [-3, "Blocking variant of ZPOPMAX.", { ...anyKey, run: popOne("zpopmax", "zset") }],
   bzmpop: [-5, "Blocking variant of ZMPOP.", { ...counted, run: popMany("zmpop", "zset") }],
 });

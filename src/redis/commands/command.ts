@@ -45,7 +45,7 @@ export type SlotOf = (key: Uint8Array) => Slot;
 
 type OperationLabel = "get" | "set" | "increment" | "delete" | "step";
 
-export type Described = {
+export type CommandInfo = {
   /** In lower case. */
   readonly name: string;
   /** The number of arguments; a negative value gives the minimum. */
@@ -68,7 +68,7 @@ export type Described = {
 };
 
 /** A command on items of one slot. It runs alone or as a part of a step. */
-export type ItemCommand = Described & {
+export type ItemCommand = CommandInfo & {
   /** @throws {CommandError} before it has changed anything */
   readonly run: (items: Items, args: Args) => Reply;
   /** Whether it returns the elements of one collection, which may be many; see long-reads.ts. */
@@ -143,14 +143,14 @@ export function isHelp([, second]: Args): boolean {
 }
 
 /** Builds the reply to a HELP subcommand. */
-export function helpOf(name: string, parts: NonNullable<Described["parts"]>): Reply {
+export function helpOf(name: string, parts: NonNullable<CommandInfo["parts"]>): Reply {
   const head = `${name.toUpperCase()} <subcommand> [<arg> [value] [opt] ...]. Subcommands are:`;
   const lines = [head, ...Object.keys(parts).map((part) => part.toUpperCase()), "HELP"];
   return lines.map((text) => ({ kind: "status", text }));
 }
 
 /** The indexes of the keys that a request names. */
-export function keyIndexesOf({ keys }: Described, args: Args): number[] {
+export function keyIndexesOf({ keys }: CommandInfo, args: Args): number[] {
   if (keys === undefined) return [];
   const indexes: number[] = [];
   if ("half" in keys) {
@@ -175,7 +175,7 @@ export function keyIndexesOf({ keys }: Described, args: Args): number[] {
   return indexes;
 }
 
-export function keysOf(command: Described, args: Args): Uint8Array[] {
+export function keysOf(command: CommandInfo, args: Args): Uint8Array[] {
   if (command.keys === oneKey) return args[1] === undefined ? [] : [args[1]];
   const keys: Uint8Array[] = [];
   for (const at of keyIndexesOf(command, args)) if (args[at] !== undefined) keys.push(args[at]);
@@ -183,7 +183,7 @@ export function keysOf(command: Described, args: Args): Uint8Array[] {
 }
 
 /** @throws {CacheError} when a check has found a problem */
-export function demand(problem: Problem | undefined): void {
+export function throwIfProblem(problem: Problem | undefined): void {
   if (problem !== undefined) throw new CacheError(problem.code, problem.message);
 }
 
@@ -197,7 +197,7 @@ function fits(arity: number, args: number): boolean {
 }
 
 /** Why a request is malformed, with Redis' error text; undefined if it is not. */
-export function malformed({ name, arity, parts }: Described, args: Args): string | undefined {
+export function malformed({ name, arity, parts }: CommandInfo, args: Args): string | undefined {
   if (!fits(arity, args.length)) return wrongArity(name);
   const second = args[1];
   if (parts === undefined || second === undefined) return undefined;

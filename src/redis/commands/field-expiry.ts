@@ -13,14 +13,14 @@ import { accessOptions, dateAt, expireOptions, fieldsOf } from "./field-options.
 const none = emptyBytes;
 
 /** The per-field reply codes. */
-const outcomes = { absent: -2, endless: -1, unchanged: 0, changed: 1, deleted: 2 } as const;
+const outcomes = { absent: -2, noExpiry: -1, unchanged: 0, changed: 1, deleted: 2 } as const;
 
 /** Whether a new deadline may replace the current one, which is infinite if unset. */
-const conditions = new Map<string, (given: number, present: number) => boolean>([
-  ["NX", (_given, present) => !Number.isFinite(present)],
-  ["XX", (_given, present) => Number.isFinite(present)],
-  ["GT", (given, present) => given > present],
-  ["LT", (given, present) => given < present],
+const conditions = new Map<string, (given: number, current: number) => boolean>([
+  ["NX", (_given, current) => !Number.isFinite(current)],
+  ["XX", (_given, current) => Number.isFinite(current)],
+  ["GT", (given, current) => given > current],
+  ["LT", (given, current) => given < current],
 ]);
 
 function deadlineIn(hash: Hash, field: string): Deadline | undefined {
@@ -44,9 +44,9 @@ function expire(unitMs: 1 | 1000, isDate: boolean): ItemCommand["run"] {
     const hash = items.expiringHash(key);
     const replies = fields.map((field) => {
       if (!hash.has(field)) return outcomes.absent;
-      const present = hash.deadlineOf(field)?.wall ?? Number.POSITIVE_INFINITY;
-      if (conditions.get(condition)?.(wall, present) === false) return outcomes.unchanged;
-      if (wall < present) items.awaitReplicas();
+      const current = hash.deadlineOf(field)?.wall ?? Number.POSITIVE_INFINITY;
+      if (conditions.get(condition)?.(wall, current) === false) return outcomes.unchanged;
+      if (wall < current) items.awaitReplicas();
       return expireField(items, hash, field, wall);
     });
     if (replies.some((outcome) => outcome > 0)) items.putHash(key, hash);
@@ -68,9 +68,9 @@ function getAndDelete(items: Items, args: Args): Reply {
 
 function getAndExpire(items: Items, args: Args): Reply {
   const [, key = none] = args;
-  const present = items.hash(key);
+  const current = items.hash(key);
   const { fields, expiry } = accessOptions(args, "HGETEX", items.wall);
-  const hash = typeof expiry === "number" && present.size > 0 ? items.expiringHash(key) : present;
+  const hash = typeof expiry === "number" && current.size > 0 ? items.expiringHash(key) : current;
   let event: string | undefined;
   const values = fields.map(textOf).map((field) => {
     const value = hash.get(field) ?? null;
@@ -110,14 +110,14 @@ function setAndExpire(items: Items, args: Args): Reply {
   return 1;
 }
 
-/** @param show converts a deadline to the reply value */
-function timeLeft(show: (deadline: Deadline, now: number) => number): ItemCommand["run"] {
+/** @param format converts a deadline to the reply value */
+function timeLeft(format: (deadline: Deadline, now: number) => number): ItemCommand["run"] {
   return (items, args) => {
     const hash = items.hash(args[1] ?? none);
     return fieldsOf(args).map((field) => {
       if (!hash.has(field)) return outcomes.absent;
       const deadline = deadlineIn(hash, field);
-      return deadline === undefined ? outcomes.endless : Math.ceil(show(deadline, items.now));
+      return deadline === undefined ? outcomes.noExpiry : Math.ceil(format(deadline, items.now));
     });
   };
 }
@@ -127,7 +127,7 @@ function persist(items: Items, args: Args): Reply {
   const hash = items.hash(key);
   const replies = fieldsOf(args).map((field) => {
     if (!hash.has(field)) return outcomes.absent;
-    if (!(hash instanceof ExpiringHash) || !hash.deadlineOf(field)) return outcomes.endless;
+    if (!(hash instanceof ExpiringHash) || !hash.deadlineOf(field)) return outcomes.noExpiry;
     hash.setDeadline(field, undefined);
     return outcomes.changed;
   });

@@ -38,9 +38,9 @@ export function fieldsOf(args: Args): string[] {
   if (upper(args[2]) !== "FIELDS") {
     throw new CommandError("ERR Mandatory argument FIELDS is missing or not at the right position");
   }
-  const noCount = "ERR Number of fields must be a positive integer";
-  const count = Number(bigintOf(args[3], noCount));
-  if (count < 1) throw new CommandError(noCount);
+  const countError = "ERR Number of fields must be a positive integer";
+  const count = Number(bigintOf(args[3], countError));
+  if (count < 1) throw new CommandError(countError);
   if (count !== args.length - 4) {
     throw new CommandError("ERR The `numfields` parameter must match the number of arguments");
   }
@@ -51,13 +51,13 @@ type Syntax = {
   readonly from: number;
   /** The number of arguments per field. */
   readonly width: 1 | 2;
-  readonly noCount: string;
+  readonly countError: string;
   /** Parses the option at an index. Returns its argument count, or 0 if it is unknown. */
   readonly option: (name: string, at: number) => number;
 };
 
 /** The arguments after `FIELDS count`, which may appear anywhere among the options. */
-function fieldsAmongOptions(args: Args, { from, width, noCount, option }: Syntax): Args {
+function fieldsAmongOptions(args: Args, { from, width, countError, option }: Syntax): Args {
   let fields: Args | undefined;
   for (let at = from; at < args.length; ) {
     const name = upper(args[at]);
@@ -73,8 +73,8 @@ function fieldsAmongOptions(args: Args, { from, width, noCount, option }: Syntax
     if (at + 2 >= args.length) {
       throw new CommandError("ERR FIELDS requires at least numfields and one field argument");
     }
-    const count = Number(bigintOf(args[at + 1], noCount));
-    if (count < 1) throw new CommandError(noCount);
+    const count = Number(bigintOf(args[at + 1], countError));
+    if (count < 1) throw new CommandError(countError);
     const end = at + 2 + count * width;
     if (end > args.length) throw new CommandError("ERR wrong number of arguments");
     fields = args.slice(at + 2, end);
@@ -97,8 +97,8 @@ export function expireOptions(args: Args): { fields: string[]; condition: string
     condition = name;
     return 1;
   };
-  const noCount = "ERR Parameter `numFields` should be greater than 0";
-  const fields = fieldsAmongOptions(args, { from: 3, width: 1, noCount, option }).map(textOf);
+  const countError = "ERR Parameter `numFields` should be greater than 0";
+  const fields = fieldsAmongOptions(args, { from: 3, width: 1, countError, option }).map(textOf);
   return { fields, condition };
 }
 
@@ -139,7 +139,7 @@ export function accessOptions(
     expiry = unit === undefined ? own : dateAt(args, at + 1, unit, now);
     return unit === undefined ? 1 : 2;
   };
-  const noCount = "ERR invalid number of fields";
-  const fields = fieldsAmongOptions(args, { from: 2, width: isSet ? 2 : 1, noCount, option });
+  const countError = "ERR invalid number of fields";
+  const fields = fieldsAmongOptions(args, { from: 2, width: isSet ? 2 : 1, countError, option });
   return { fields, expiry, condition };
 }

@@ -146,22 +146,22 @@ function searchOf(args: Args, scores: Scores, syntax: Syntax): Search & Area & {
 
 function hitsOf(items: Items, scores: Scores, search: ReturnType<typeof searchOf>): Hit[] {
   const { centre, shape, unit, count, flags } = search;
-  const enough = flags.has("ANY") ? count : undefined;
+  const limit = flags.has("ANY") ? count : undefined;
   const hits: Hit[] = [];
   const ranges = rangesAround(centre, shape).map(({ min, max }) => {
     const index = scores.below(min, false);
     return { index, length: scores.below(max, false) - index };
   });
-  const instead = "search a smaller area, or use COUNT … ANY";
+  const hint = "search a smaller area, or use COUNT … ANY";
   const candidates = ranges.reduce((sum, { length }) => sum + length, 0);
-  if (enough === undefined) items.work.spend(candidates, instead);
+  if (limit === undefined) items.work.spend(candidates, hint);
   for (const { index, length } of ranges) {
     if (length === 0) continue;
     for (const [member, score] of scores.from(index, length)) {
-      if (enough !== undefined) items.work.spend(1, instead);
+      if (limit !== undefined) items.work.spend(1, hint);
       const meters = distanceWithin(centre, shape, pointOf(score));
       if (meters === undefined) continue;
-      if (hits.push({ member, score, distance: meters / unit }) === enough) return hits;
+      if (hits.push({ member, score, distance: meters / unit }) === limit) return hits;
     }
   }
   return hits;

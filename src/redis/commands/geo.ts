@@ -73,12 +73,12 @@ function distance(items: Items, args: Args): Reply {
   return from && to ? distanceReply(distanceOf(from, to) / unit) : null;
 }
 
-function forMembers(show: (point: Point) => Reply, absent: Reply) {
+function forMembers(format: (point: Point) => Reply, absent: Reply) {
   return (items: Items, [, key = none, ...members]: Args): Reply => {
     const scores = items.scores(key);
     return members.map((member) => {
       const point = pointOfMember(scores, member);
-      return point === undefined ? absent : show(point);
+      return point === undefined ? absent : format(point);
     });
   };
 }

@@ -37,7 +37,7 @@ function setFields(items: Items, args: Args): number {
 function change(
   items: Items,
   [, key = none, field = none]: Args,
-  next: (present: Uint8Array | undefined) => string,
+  next: (current: Uint8Array | undefined) => string,
 ): Uint8Array {
   const hash = items.hash(key);
   const value = utf8(next(hash.get(textOf(field))));
@@ -48,8 +48,8 @@ function change(
 
 function incrby(items: Items, args: Args): Reply {
   const delta = bigintOf(args[3]);
-  const value = change(items, args, (present) => {
-    const old = present === undefined ? 0n : bigintOf(present, "ERR hash value is not an integer");
+  const value = change(items, args, (current) => {
+    const old = current === undefined ? 0n : bigintOf(current, "ERR hash value is not an integer");
     const sum = old + delta;
     if (BigInt.asIntN(64, sum) === sum) return String(sum);
     throw new CommandError("ERR increment or decrement would overflow");
@@ -171,9 +171,9 @@ export const hashCommands = itemCommands("hash", {
         const infinite = "ERR value is NaN or Infinity";
         const delta = decimalOf(args[3], "ERR value is not a valid float");
         if (delta === "infinite") throw new CommandError(infinite);
-        return change(items, args, (present) => {
+        return change(items, args, (current) => {
           const old =
-            present === undefined ? 0n : decimalOf(present, "ERR hash value is not a float");
+            current === undefined ? 0n : decimalOf(current, "ERR hash value is not a float");
           return sumText(old, delta, infinite);
         });
       },

@@ -23,9 +23,9 @@ function unionOf(items: Items, keys: Args): Sketch {
 }
 
 function add(items: Items, [, key = emptyBytes, ...elements]: Args): Reply {
-  const present = items.text(key);
-  const value = withElements(present ?? emptySketch, elements);
-  if (value === present) return 0;
+  const current = items.text(key);
+  const value = withElements(current ?? emptySketch, elements);
+  if (value === current) return 0;
   items.put(key, value, "keep");
   return 1;
 }

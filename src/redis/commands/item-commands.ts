@@ -3,7 +3,7 @@
 import { tagsProblem } from "../../model/argument-check.js";
 import { bitCommands } from "./bits.js";
 import { blockingListCommands, blockingSetCommands } from "./blocking.js";
-import { demand, type ItemCommand, itemCommands } from "./command.js";
+import { type ItemCommand, itemCommands, throwIfProblem } from "./command.js";
 import { CommandIndex } from "./command-index.js";
 import { dumpCommands } from "./dump.js";
 import { fieldExpiryCommands } from "./field-expiry.js";
@@ -30,7 +30,11 @@ const taggedCommands = itemCommands("tags", {
   "holdfast.set": [
     -3,
     "Sets a string like SET, with optional trailing tags: TAGS a b.",
-    { writes: true, run: set, precheck: (args) => demand(tagsProblem(setOptions(args, 0).tags)) },
+    {
+      writes: true,
+      run: set,
+      precheck: (args) => throwIfProblem(tagsProblem(setOptions(args, 0).tags)),
+    },
   ],
 });
 

@@ -16,15 +16,15 @@ const defaultCount = 10;
 const countMax = 2000;
 
 /**
- * @param show converts an element to its reply
- * @param bare the option that returns names without values, if any
+ * @param format converts an element to its reply
+ * @param namesOnlyOption the option that returns names without values, if any
  * @throws {CommandError} when the options are malformed
  */
 export function scanItem<E>(
   { args, work }: { readonly args: Args; readonly work: Work },
   open: () => Named<E>,
-  show: (element: E) => ScanEntry,
-  bare?: string,
+  format: (element: E) => ScanEntry,
+  namesOnlyOption?: string,
 ): Reply {
   const cursor = textOf(args[2] ?? emptyBytes);
   if (!/^\d{1,20}$/.test(cursor)) throw new CommandError("ERR invalid cursor");
@@ -33,11 +33,11 @@ export function scanItem<E>(
   if (all.size === 0) return ["0", []];
   let count = defaultCount;
   let pattern: Uint8Array | undefined;
-  let isBare = false;
+  let isNamesOnly = false;
   for (let at = 3; at < args.length; at++) {
     const option = upper(args[at]);
-    if (option === bare) {
-      isBare = true;
+    if (option === namesOnlyOption) {
+      isNamesOnly = true;
       continue;
     }
     const value = args[++at];
@@ -50,7 +50,7 @@ export function scanItem<E>(
   // A single call is always within the work limit, but a transaction may have thousands.
   work.spend(Math.min(part.count, countMax, work.max), "scan outside of the transaction");
   work.charge(Math.max(0, part.count - countMax));
-  const page = Array.from(all.from(part.index, part.count), show);
+  const page = Array.from(all.from(part.index, part.count), format);
   const chosen = page.filter(([name]) => pattern === undefined || matchesGlob(pattern, name));
-  return [String(part.next), isBare ? chosen.map(([name]) => name) : chosen.flat()];
+  return [String(part.next), isNamesOnly ? chosen.map(([name]) => name) : chosen.flat()];
 }

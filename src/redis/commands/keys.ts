@@ -19,22 +19,22 @@ import { everyKey, itemCommands } from "./command.js";
 
 const none = emptyBytes;
 
-function count(holds: (items: Items, key: Uint8Array) => boolean) {
+function count(predicate: (items: Items, key: Uint8Array) => boolean) {
   return (items: Items, [, ...keys]: Args): Reply =>
-    keys.reduce((sum, key) => sum + (holds(items, key) ? 1 : 0), 0);
+    keys.reduce((sum, key) => sum + (predicate(items, key) ? 1 : 0), 0);
 }
 
 const exists = count((items, key) => items.item(key) !== undefined);
 const remove = count((items, key) => items.invalidate(key));
 
 /** Whether the options let the new expiry replace the old one. */
-function mayExpire(options: ReadonlySet<string>, ms: number, present: number): boolean {
+function mayExpire(options: ReadonlySet<string>, ms: number, current: number): boolean {
   if (options.size === 0) return true;
-  const isPersistent = present === Number.POSITIVE_INFINITY;
+  const isPersistent = current === Number.POSITIVE_INFINITY;
   if (options.has("NX")) return isPersistent;
   if (options.has("XX") && isPersistent) return false;
-  if (options.has("GT")) return ms > present;
-  return !options.has("LT") || ms < present;
+  if (options.has("GT")) return ms > current;
+  return !options.has("LT") || ms < current;
 }
 
 const noOptions: ReadonlySet<string> = new Set();
@@ -43,8 +43,8 @@ const noOptions: ReadonlySet<string> = new Set();
 function expireOptions(args: Args): ReadonlySet<string> {
   if (args.length === 3) return noOptions;
   const options = new Set(args.slice(3).map(upper));
-  const wrong = args.slice(3).find((one) => !["NX", "XX", "GT", "LT"].includes(upper(one)));
-  if (wrong !== undefined) throw new CommandError(`ERR Unsupported option ${textOf(wrong)}`);
+  const unknown = args.slice(3).find((one) => !["NX", "XX", "GT", "LT"].includes(upper(one)));
+  if (unknown !== undefined) throw new CommandError(`ERR Unsupported option ${textOf(unknown)}`);
   if (options.has("NX") && options.size > 1) {
     throw new CommandError("ERR NX and XX, GT or LT options at the same time are not compatible");
   }
@@ -60,10 +60,10 @@ function expire(unitMs: 1 | 1000, isDate: boolean) {
     const [, key = none, time] = args;
     const options = expireOptions(args);
     const ms = lifetimeOf(time, { unitMs, isDate, command, wall: items.wall });
-    const present = items.ttlOf(key);
+    const current = items.ttlOf(key);
     // Like DEL: a load may be running, or a linked cluster may have the key.
-    if (present === undefined && ms <= 0 && args.length === 3) items.invalidate(key);
-    if (present === undefined || !mayExpire(options, ms, present)) return 0;
+    if (current === undefined && ms <= 0 && args.length === 3) items.invalidate(key);
+    if (current === undefined || !mayExpire(options, ms, current)) return 0;
     items.expireIn(key, ms);
     return 1;
   };
@@ -181,7 +181,7 @@ function memoryUsage(items: Items, [, , key = none, ...options]: Args): Reply {
   return items.item(key)?.bytes ?? null;
 }
 
-const two = { first: 1, last: 2, step: 1 } as const;
+const twoKeys = { first: 1, last: 2, step: 1 } as const;
 const afterSubcommand = { first: 2, last: 2, step: 1 } as const;
 const noSuchKey = "ERR no such key";
 
@@ -225,8 +225,8 @@ export const keyCommands = itemCommands("generic", {
     {
       writes: true,
       run: (items, [, key = none]) => {
-        const isTimed = Number.isFinite(items.ttlOf(key) ?? Number.NaN);
-        return isTimed && items.expireIn(key, "none") ? 1 : 0;
+        const hasTtl = Number.isFinite(items.ttlOf(key) ?? Number.NaN);
+        return hasTtl && items.expireIn(key, "none") ? 1 : 0;
       },
     },
   ],
@@ -251,7 +251,7 @@ export const keyCommands = itemCommands("generic", {
     "Renames a key.",
     {
       writes: true,
-      keys: two,
+      keys: twoKeys,
       run: (items, [, from = none, to = none]) => {
         if (!rename(items, from, to)) throw new CommandError(noSuchKey);
         return ok;
@@ -263,7 +263,7 @@ export const keyCommands = itemCommands("generic", {
     "Renames a key if the new key does not exist.",
     {
       writes: true,
-      keys: two,
+      keys: twoKeys,
       run: (items, [, from = none, to = none]) => {
         if (items.item(from) === undefined) throw new CommandError(noSuchKey);
         if (items.item(to) !== undefined) return 0;
@@ -271,7 +271,7 @@ export const keyCommands = itemCommands("generic", {
       },
     },
   ],
-  copy: [-3, "Copies a value.", { writes: true, keys: two, run: copy, precheck: copyReplaces }],
+  copy: [-3, "Copies a value.", { writes: true, keys: twoKeys, run: copy, precheck: copyReplaces }],
   object: [
     -2,
     "Returns the encoding (ENCODING) or access frequency (FREQ) of a value.",

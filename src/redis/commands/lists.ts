@@ -62,9 +62,9 @@ function popFirst(items: Items, args: Args): Reply {
   if (rest.length !== 1 && (rest.length !== 3 || upper(option) !== "COUNT")) {
     throw new CommandError(syntaxError);
   }
-  const few = "ERR count should be greater than 0";
-  const count = given === undefined ? 1 : Number(bigintOf(given, few));
-  if (count < 1) throw new CommandError(few);
+  const countError = "ERR count should be greater than 0";
+  const count = given === undefined ? 1 : Number(bigintOf(given, countError));
+  if (count < 1) throw new CommandError(countError);
   for (const key of keys) {
     const list = items.list(key);
     if (list.size === 0) continue;
@@ -78,14 +78,14 @@ function popFirst(items: Items, args: Args): Reply {
 
 type Move = { readonly from: Uint8Array; readonly to: Uint8Array; readonly ends: [End, End] };
 
-function move(items: Items, { from, to, ends: [leaves, enters] }: Move): Reply {
+function move(items: Items, { from, to, ends: [fromEnd, toEnd] }: Move): Reply {
   const source = items.list(from);
   if (source.size === 0) return null;
   // Check the destination's type before changing anything.
   const isSame = bytesEqual(from, to);
   const target = isSame ? source : items.list(to);
-  const [moved = none] = source.take(leaves, 1);
-  target.push(enters, [moved]);
+  const [moved = none] = source.take(fromEnd, 1);
+  target.push(toEnd, [moved]);
   if (!isSame) items.putList(from, source);
   items.putList(to, target);
   return moved;
@@ -107,10 +107,10 @@ function search(items: Items, list: List, wanted: Search): number[] {
   const { value, from, matchesMax, scannedMax = list.size } = wanted;
   const end = Math.min(list.size, scannedMax);
   const indexes: number[] = [];
-  for (let looked = 0; looked < end && indexes.length < matchesMax; looked += searchBatchSize) {
-    const count = Math.min(searchBatchSize, end - looked);
+  for (let scanned = 0; scanned < end && indexes.length < matchesMax; scanned += searchBatchSize) {
+    const count = Math.min(searchBatchSize, end - scanned);
     items.work.spend(count, splitHint);
-    const first = from === "LEFT" ? looked : list.size - looked - count;
+    const first = from === "LEFT" ? scanned : list.size - scanned - count;
     const matches = [...list.from(first, count)].flatMap((one, at) => {
       return bytesEqual(one, value) ? [first + at] : [];
     });
@@ -155,7 +155,7 @@ function indexIn({ size }: List, index: number): number {
   return index < 0 ? size + index : index;
 }
 
-const noRank =
+const zeroRankError =
   "ERR RANK can't be zero: use 1 to start from the first match, 2 from the second ... " +
   "or use negative to start from the end of the list";
 
@@ -177,7 +177,7 @@ function lpos(items: Items, args: Args): Reply {
     else if (option === "COUNT") count = notNegative(arg, "COUNT");
     else if (option === "MAXLEN") length = notNegative(arg, "MAXLEN");
     else throw new CommandError(syntaxError);
-    if (rank === 0) throw new CommandError(noRank);
+    if (rank === 0) throw new CommandError(zeroRankError);
     if (rank <= -(2 ** 63)) throw new CommandError("ERR value is out of range");
   }
   const list = items.list(key);
@@ -195,7 +195,7 @@ function lpos(items: Items, args: Args): Reply {
 const [rewriteRatio, rewrittenMax] = [32, 5000];
 
 const writes = { writes: true } as const;
-const two = { writes: true, keys: { first: 1, last: 2, step: 1 } } as const;
+const twoKeys = { writes: true, keys: { first: 1, last: 2, step: 1 } } as const;
 
 export const listCommands = itemCommands("list", {
   lpush: [-3, "Prepends elements to a list.", { ...writes, run: push("LEFT", false) }],
@@ -213,16 +213,16 @@ export const listCommands = itemCommands("list", {
     5,
     "Moves an element from one list to another.",
     {
-      ...two,
-      run: (items, [, from = none, to = none, leaves, enters]) =>
-        move(items, { from, to, ends: [endOf(leaves), endOf(enters)] }),
+      ...twoKeys,
+      run: (items, [, from = none, to = none, fromEnd, toEnd]) =>
+        move(items, { from, to, ends: [endOf(fromEnd), endOf(toEnd)] }),
     },
   ],
   rpoplpush: [
     3,
     "Moves the last element of a list to the front of another.",
     {
-      ...two,
+      ...twoKeys,
       run: (items, [, from = none, to = none]) =>
         move(items, { from, to, ends: ["RIGHT", "LEFT"] }),
     },

@@ -11,33 +11,33 @@ import { everyKey, type ItemCommand, itemCommands, removal } from "./command.js"
 import { countLimit, keysAfterCount } from "./several-keys.js";
 
 const none = emptyBytes;
-type Compare = (first: Members, others: readonly Members[], work: Work) => SmallMembers;
+type SetOperation = (first: Members, others: readonly Members[], work: Work) => SmallMembers;
 
 /** Iterates over the smallest set, and looks up each member in the others. */
-const inter: Compare = (first, others, work) => {
+const inter: SetOperation = (first, others, work) => {
   const [min = first, ...rest] = [first, ...others].sort((a, b) => a.size - b.size);
   const common = [...work.all(min)].filter((one) => rest.every((other) => other.has(one)));
   return new SmallMembers(common);
 };
-const union: Compare = (first, others, work) =>
+const union: SetOperation = (first, others, work) =>
   new SmallMembers([first, ...others].flatMap((one) => [...work.all(one)]));
-const diff: Compare = (first, others, work) =>
+const diff: SetOperation = (first, others, work) =>
   new SmallMembers([...work.all(first)].filter((one) => !others.some((other) => other.has(one))));
 
-function combine(items: Items, keys: Args, compare: Compare): SmallMembers {
+function combine(items: Items, keys: Args, operation: SetOperation): SmallMembers {
   const [first = new SmallMembers(), ...others] = keys.map((key) => items.members(key));
-  return compare(first, others, items.work);
+  return operation(first, others, items.work);
 }
 
-function replyHandler(compare: Compare): ItemCommand["run"] {
+function replyHandler(operation: SetOperation): ItemCommand["run"] {
   return (items, [, ...keys]) => {
-    return { kind: "set", items: [...combine(items, keys, compare)].map(bytesOf) };
+    return { kind: "set", items: [...combine(items, keys, operation)].map(bytesOf) };
   };
 }
 
-function storeHandler(compare: Compare): ItemCommand["run"] {
+function storeHandler(operation: SetOperation): ItemCommand["run"] {
   return (items, [, to = none, ...keys]) => {
-    const members = combine(items, keys, compare);
+    const members = combine(items, keys, operation);
     items.remove(to);
     items.putMembers(to, members);
     return members.size;

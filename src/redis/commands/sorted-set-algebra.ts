@@ -14,13 +14,13 @@ import { entriesReply } from "./sorted-sets.js";
 
 const none = emptyBytes;
 type Kind = "inter" | "union" | "diff";
-type Join = (a: number, b: number) => number;
+type Aggregate = (a: number, b: number) => number;
 
 /** A sum of opposite infinities counts as 0, as in Redis. */
 const zeroIfNaN = (value: number): number => (Number.isNaN(value) ? 0 : value);
-const sum: Join = (a, b) => zeroIfNaN(a + b);
+const sum: Aggregate = (a, b) => zeroIfNaN(a + b);
 
-const joins: Readonly<Record<string, Join>> = {
+const aggregates: Readonly<Record<string, Aggregate>> = {
   SUM: sum,
   MIN: Math.min,
   MAX: Math.max,
@@ -44,7 +44,7 @@ function inputOf(items: Items, key: Uint8Array): Input {
 
 type CombineOptions = {
   readonly weights: readonly number[];
-  readonly join: Join;
+  readonly join: Aggregate;
   readonly isScored: boolean;
 };
 
@@ -55,11 +55,11 @@ function optionsOf(
   { count, isStored }: { count: number; isStored: boolean },
 ): CombineOptions {
   let weights: readonly number[] = [];
-  let join: Join = sum;
+  let join: Aggregate = sum;
   let isScored = false;
   for (let at = 0; at < rest.length; at++) {
     const option = upper(rest[at]);
-    const chosen = joins[upper(rest[at + 1])];
+    const chosen = aggregates[upper(rest[at + 1])];
     if (option === "WEIGHTS" && kind !== "diff" && at + count < rest.length) {
       const given = rest.slice(at + 1, at + 1 + count);
       weights = given.map((one) => scoreOf(one, "ERR weight value is not a float"));
@@ -82,8 +82,8 @@ function combine(
   const result = new SmallScores();
   const add = (member: string, score: number, at: number): void => {
     const weighted = zeroIfNaN(score * (weights[at] ?? 1));
-    const present = result.get(member);
-    result.set(member, present === undefined ? weighted : join(present, weighted));
+    const current = result.get(member);
+    result.set(member, current === undefined ? weighted : join(current, weighted));
   };
   if (kind === "union") {
     for (const [at, input] of inputs.entries()) {

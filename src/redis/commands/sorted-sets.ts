@@ -17,7 +17,7 @@ import {
 import type { Range, Scored, Scores } from "../types/collection-access.js";
 import type { Items } from "../types/items.js";
 import { sample } from "../types/random-elements.js";
-import { membersOf, partOf, type RangeOptions, scoreOf } from "../types/score-range.js";
+import { membersOf, type RangeOptions, rangeResolver, scoreOf } from "../types/score-range.js";
 import { SmallScores } from "../types/small-collections.js";
 import { type ItemCommand, itemCommands, removal } from "./command.js";
 import { scanItem } from "./item-scan.js";
@@ -44,11 +44,11 @@ const onlyIncrement: AddOptions = new Set(["INCR"]);
 
 /** @throws {CommandError} when the options conflict */
 function checkAddOptions(options: AddOptions, pairs: number): void {
-  const [isNew, isBetter] = [options.has("NX"), options.has("GT") || options.has("LT")];
+  const [isNew, isComparing] = [options.has("NX"), options.has("GT") || options.has("LT")];
   if (isNew && options.has("XX")) {
     throw new CommandError("ERR XX and NX options at the same time are not compatible");
   }
-  if ((isNew && isBetter) || (options.has("GT") && options.has("LT"))) {
+  if ((isNew && isComparing) || (options.has("GT") && options.has("LT"))) {
     throw new CommandError("ERR GT, LT, and/or NX options at the same time are not compatible");
   }
   if (options.has("INCR") && pairs > 1) {
@@ -58,16 +58,16 @@ function checkAddOptions(options: AddOptions, pairs: number): void {
 
 /** The new score; undefined means the options forbid it. */
 function nextScore(
-  present: number | undefined,
+  current: number | undefined,
   given: number,
   options: AddOptions,
 ): number | undefined {
-  if (present === undefined) return options.has("XX") ? undefined : given;
+  if (current === undefined) return options.has("XX") ? undefined : given;
   if (options.has("NX")) return undefined;
-  const score = options.has("INCR") ? present + given : given;
+  const score = options.has("INCR") ? current + given : given;
   if (Number.isNaN(score)) throw new CommandError("ERR resulting score is not a number (NaN)");
-  if (options.has("GT") && score <= present) return undefined;
-  return options.has("LT") && score >= present ? undefined : score;
+  if (options.has("GT") && score <= current) return undefined;
+  return options.has("LT") && score >= current ? undefined : score;
 }
 
 /** ZADD. @param implied options that the command implies, as INCR for ZINCRBY */
@@ -90,11 +90,11 @@ export function addScores(items: Items, args: Args, implied = noOptions): Reply 
   let last: number | undefined;
   for (let i = 0; i < given.length; i++) {
     const member = textOf(args[at + 2 * i + 1] ?? none);
-    const present = scores.get(member);
-    last = nextScore(present, given[i] ?? 0, options);
-    if (last === undefined || last === present) continue;
+    const current = scores.get(member);
+    last = nextScore(current, given[i] ?? 0, options);
+    if (last === undefined || last === current) continue;
     scores.set(member, last);
-    if (present !== undefined) updated++;
+    if (current !== undefined) updated++;
   }
   const added = scores.size - before;
   if (added + updated > 0) items.putScores(key, scores);
@@ -133,7 +133,7 @@ function rangeOptions(args: Args, at: number): RangeOptions & { readonly withSco
 function membersInRange(
   items: Items,
   key: Uint8Array,
-  find: ReturnType<typeof partOf>,
+  find: ReturnType<typeof rangeResolver>,
   isReverse: boolean,
 ): Scored[] {
   const scores = items.scores(key);
@@ -154,25 +154,25 @@ function range(by: RangeOptions["by"], isReverse: boolean): ItemCommand["run"] {
         limit = { offset: integerOf(args[++at]), count: integerOf(args[++at]) };
       } else throw new CommandError(syntaxError);
     }
-    const find = partOf({ by, isReverse, from, to, limit });
+    const find = rangeResolver({ by, isReverse, from, to, limit });
     return entriesReply(membersInRange(items, key, find, isReverse), withScores);
   };
 }
 
 function count(by: "score" | "name"): ItemCommand["run"] {
   return (items, [, key = none, from, to]) =>
-    partOf({ by, isReverse: false, from, to })(items.scores(key)).count;
+    rangeResolver({ by, isReverse: false, from, to })(items.scores(key)).count;
 }
 
 function removeRange(by: RangeOptions["by"]): ItemCommand["run"] {
   return (items, [, key = none, from, to]) => {
-    const find = partOf({ by, isReverse: false, from, to });
+    const find = rangeResolver({ by, isReverse: false, from, to });
     const scores = items.scores(key);
     const part = find(scores);
     const { index, count: removedCount } = part;
     const left = scores.size - removedCount;
     items.work.spend(Math.min(removedCount, left), "remove a smaller range");
-    if (removedCount <= left) take(items, key, scores, part);
+    if (removedCount <= left) removeAt(items, key, scores, part);
     else if (removedCount > 0) {
       // Rewriting the remaining members is cheaper, and the old pages are freed incrementally.
       const rest = [...scores.from(0, index), ...scores.from(index + removedCount, left)];
@@ -182,7 +182,7 @@ function removeRange(by: RangeOptions["by"]): ItemCommand["run"] {
   };
 }
 
-function take(
+function removeAt(
   items: Items,
   key: Uint8Array,
   scores: Scores,
@@ -201,14 +201,14 @@ function take(
 function popMembers(
   items: Items,
   key: Uint8Array,
-  options: { isMax: boolean; most: number },
+  options: { isMax: boolean; max: number },
 ): Scored[] {
   const scores = items.scores(key);
-  const taking = Math.min(options.most, scores.size);
-  items.work.spend(taking, "use a smaller count");
-  const part = { index: options.isMax ? scores.size - taking : 0, count: taking };
+  const popCount = Math.min(options.max, scores.size);
+  items.work.spend(popCount, "use a smaller count");
+  const part = { index: options.isMax ? scores.size - popCount : 0, count: popCount };
   const entries = membersOf(scores, part, options.isMax);
-  take(items, key, scores, part);
+  removeAt(items, key, scores, part);
   return entries;
 }
 
@@ -233,7 +233,7 @@ function pop(isMax: boolean): ItemCommand["run"] {
     if (args.length > 3) throw new CommandError(syntaxError);
     const max = wanted === undefined ? 1 : Number(bigintOf(wanted, notPositive));
     if (max < 0) throw new CommandError(notPositive);
-    const entries = popMembers(items, key, { isMax, most: max });
+    const entries = popMembers(items, key, { isMax, max });
     if (wanted !== undefined) return entriesReply(entries, true);
     return entries.flatMap(([member, score]) => [bytesOf(member), double(score)]);
   };
@@ -251,7 +251,7 @@ function popFirst(items: Items, args: Args): Reply {
   const max = given === undefined ? 1 : Number(bigintOf(given, none));
   if (max < 1) throw new CommandError(none);
   for (const key of keys) {
-    const entries = popMembers(items, key, { isMax, most: max });
+    const entries = popMembers(items, key, { isMax, max });
     if (entries.length === 0) continue;
     return [key, entries.map(([member, score]) => [bytesOf(member), double(score)])];
   }
@@ -335,7 +335,7 @@ export const sortedSetCommands = itemCommands("sorted-set", {
       isLong: true,
       run: (items, args) => {
         const options = rangeOptions(args, 2);
-        const find = partOf(options);
+        const find = rangeResolver(options);
         const entries = membersInRange(items, args[1] ?? none, find, options.isReverse);
         return entriesReply(entries, options.withScores);
       },
@@ -349,7 +349,7 @@ export const sortedSetCommands = itemCommands("sorted-set", {
       keys: { first: 1, last: 2, step: 1 },
       run: (items, args) => {
         const [, to = none, from = none] = args;
-        const find = partOf(rangeOptions(args, 3));
+        const find = rangeResolver(rangeOptions(args, 3));
         const scores = items.scores(from);
         const part = find(scores);
         items.work.spend(part.count, "store a smaller range");

@@ -45,9 +45,9 @@ function acknowledge(items: Items, [, key = none, group = none, ...args]: Args):
   const groups = stream && new Groups(stream);
   if (stream === undefined || groups?.get(textOf(group)) === undefined) return 0;
   const ids = args.map((arg) => parsedId(arg));
-  const settled = ids.filter((id) => groups.removePending(textOf(group), id)).length;
-  if (settled > 0) storeStream(items, key, stream);
-  return settled;
+  const acked = ids.filter((id) => groups.removePending(textOf(group), id)).length;
+  if (acked > 0) storeStream(items, key, stream);
+  return acked;
 }
 
 function idleOf({ deliveredAt }: Pending, { wall }: Items): number {
@@ -75,12 +75,12 @@ function pending(items: Items, args: Args): Reply {
     if (consumer !== undefined && one.consumer !== textOf(consumer)) continue;
     const idle = idleOf(one, items);
     if (idle >= minIdle)
-      replies.push([idText(one.id), latin(one.consumer), idle, one.deliveryCount]);
+      replies.push([idText(one.id), latin1(one.consumer), idle, one.deliveryCount]);
   }
   return replies;
 }
 
-function latin(name: string): Uint8Array {
+function latin1(name: string): Uint8Array {
   return Buffer.from(name, "latin1");
 }
 
@@ -95,7 +95,7 @@ function summary(groups: Groups, { name }: Group): Reply {
   const consumers = groups
     .consumers(name)
     .filter(({ pending: own }) => own > 0)
-    .map((one): Reply => [latin(one.name), String(one.pending)]);
+    .map((one): Reply => [latin1(one.name), String(one.pending)]);
   return [count, idText(first), idText(last), consumers];
 }
 
@@ -118,17 +118,17 @@ function claimOne(
   id: StreamId,
   claim: Claim,
 ): Reply | undefined {
-  const present = groups.pending(group.name, id);
+  const current = groups.pending(group.name, id);
   const entry = stream.entry(id);
   if (entry === undefined) {
-    if (present !== undefined) groups.removePending(group.name, id);
+    if (current !== undefined) groups.removePending(group.name, id);
     return undefined;
   }
-  if (present === undefined && !claim.isForced) return undefined;
-  if (present !== undefined && idleOf(present, items) < claim.minIdle) return undefined;
+  if (current === undefined && !claim.isForced) return undefined;
+  if (current !== undefined && idleOf(current, items) < claim.minIdle) return undefined;
   const { consumer: name, deliveredAt, isIdOnly } = claim;
   groups.removePending(group.name, id);
-  const deliveryCount = claim.times ?? (present?.deliveryCount ?? 0) + (isIdOnly ? 0 : 1);
+  const deliveryCount = claim.times ?? (current?.deliveryCount ?? 0) + (isIdOnly ? 0 : 1);
   groups.putPending(group.name, { id, consumer: name, deliveredAt, deliveryCount });
   const existing = groups.consumer(group.name, name);
   const own: Consumer = { name, seenAt: items.wall, activeAt: items.wall, pending: 1 };
@@ -144,7 +144,7 @@ function minIdleOf(arg: Uint8Array | undefined, command: string): number {
 function claim(items: Items, args: Args): Reply {
   const [, key = none, name = none, consumer = none, idle] = args;
   const minIdle = minIdleOf(idle, "XCLAIM");
-  const opening = openGroup(items, key, textOf(name));
+  const opened = openGroup(items, key, textOf(name));
   let at = 5;
   const ids: StreamId[] = [];
   for (; at < args.length && /^\d/.test(textOf(args[at] ?? none)); at++)
@@ -169,11 +169,11 @@ function claim(items: Items, args: Args): Reply {
   // Redis ignores a negative count.
   if (times !== undefined && times < 0) times = undefined;
   if (deliveredAt < 0 || deliveredAt > items.wall) deliveredAt = items.wall;
-  const { group, groups } = opening;
+  const { group, groups } = opened;
   if (lastId > group.lastId) groups.put({ ...group, lastId });
-  const how = { consumer: textOf(consumer), minIdle, deliveredAt, times, isForced, isIdOnly };
-  const claimed = ids.map((id) => claimOne(items, opening, id, how));
-  storeStream(items, key, opening.stream);
+  const request = { consumer: textOf(consumer), minIdle, deliveredAt, times, isForced, isIdOnly };
+  const claimed = ids.map((id) => claimOne(items, opened, id, request));
+  storeStream(items, key, opened.stream);
   return claimed.filter((reply) => reply !== undefined);
 }
 
@@ -199,10 +199,10 @@ function autoClaim(items: Items, args: Args): Reply {
       if (count < 1 || count >= 2 ** 59) throw new CommandError("ERR COUNT must be > 0");
     } else throw new CommandError(syntaxError);
   }
-  const opening = openGroup(items, key, textOf(name));
-  const { groups, group, stream } = opening;
+  const opened = openGroup(items, key, textOf(name));
+  const { groups, group, stream } = opened;
   const options = { times: undefined, isForced: false, isIdOnly };
-  const how = { consumer: textOf(consumer), minIdle, deliveredAt: items.wall, ...options };
+  const request = { consumer: textOf(consumer), minIdle, deliveredAt: items.wall, ...options };
   const [claimed, deletedIds]: [Reply[], Reply[]] = [[], []];
   let [visits, next] = [Math.min(count * visitsPerClaim, visitsMax), lowestId];
   const ids: StreamId[] = [];
@@ -213,7 +213,7 @@ function autoClaim(items: Items, args: Args): Reply {
       break;
     }
     if (stream.has(id)) {
-      const reply = claimOne(items, opening, id, how);
+      const reply = claimOne(items, opened, id, request);
       if (reply !== undefined) claimed.push(reply);
     } else {
       groups.removePending(group.name, id);
@@ -224,7 +224,7 @@ function autoClaim(items: Items, args: Args): Reply {
   return [idText(next), claimed, deletedIds];
 }
 
-const noKey =
+const noKeyError =
   "ERR The XGROUP subcommand requires the key to exist. Note that for CREATE you may want to use " +
   "the MKSTREAM option to create an empty stream automatically.";
 
@@ -237,16 +237,16 @@ function readOption(args: Args, at: number): number | undefined {
 function changeGroup(items: Items, args: Args): Reply {
   const [, action, key = none, groupName = none, given = none] = args;
   const [what, name] = [upper(action), textOf(groupName)];
-  let [isMade, entriesRead] = [false, undefined as number | undefined];
+  let [mkStream, entriesRead] = [false, undefined as number | undefined];
   for (let at = 5; at < args.length && (what === "CREATE" || what === "SETID"); at++) {
     const option = upper(args[at]);
-    if (option === "MKSTREAM" && what === "CREATE") isMade = true;
+    if (option === "MKSTREAM" && what === "CREATE") mkStream = true;
     else if (option === "ENTRIESREAD" && at + 1 < args.length) entriesRead = readOption(args, ++at);
     else throw new CommandError(syntaxError);
   }
-  const present = openStream(items, key);
-  if (present === undefined && !isMade) throw new CommandError(noKey);
-  const stream = present ?? newStream(items);
+  const current = openStream(items, key);
+  if (current === undefined && !mkStream) throw new CommandError(noKeyError);
+  const stream = current ?? newStream(items);
   const groups = new Groups(stream);
   const group = groups.get(name);
   if (group === undefined && what !== "CREATE" && what !== "DESTROY") {
@@ -254,9 +254,9 @@ function changeGroup(items: Items, args: Args): Reply {
       `NOGROUP No such consumer group '${name}' for key name '${textOf(key)}'`,
     );
   }
-  const facts = stream.trees.at(treeOf.facts);
+  const facts = stream.trees.at(treeOf.metadata);
   const rows = facts.size;
-  const reply = changed(
+  const reply = runSubcommand(
     { stream, groups, name, group },
     { what, given, entriesRead, wall: items.wall },
   );
@@ -265,7 +265,7 @@ function changeGroup(items: Items, args: Args): Reply {
   return reply;
 }
 
-function changed(
+function runSubcommand(
   {
     stream,
     groups,

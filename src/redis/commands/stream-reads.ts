@@ -39,7 +39,7 @@ type ReadOptions = {
   readonly blockMs: number | undefined;
   readonly group: string | undefined;
   readonly consumer: string;
-  readonly isAcknowledged: boolean;
+  readonly isNoAck: boolean;
 };
 
 function millisecondsOf(arg: Uint8Array): number {
@@ -51,8 +51,8 @@ function millisecondsOf(arg: Uint8Array): number {
 /** @throws {CommandError} when the arguments are malformed */
 function readOptionsOf(args: Args): ReadOptions {
   const name = textOf(args[0] ?? none).toLowerCase();
-  const isGroups = name === "xreadgroup";
-  let [count, blockMs, isAcknowledged] = [0, undefined as number | undefined, false];
+  const isGroupRead = name === "xreadgroup";
+  let [count, blockMs, isNoAck] = [0, undefined as number | undefined, false];
   let [group, consumer] = [undefined as string | undefined, ""];
   for (let at = 1; at < args.length; at++) {
     const option = upper(args[at]);
@@ -60,31 +60,31 @@ function readOptionsOf(args: Args): ReadOptions {
     const left = args.length - at - 1;
     if (option === "BLOCK" && left > 0) blockMs = millisecondsOf(given);
     else if (option === "COUNT" && left > 0) count = Math.max(0, integerOf(given));
-    else if ((option === "GROUP" || option === "NOACK") && !isGroups) {
+    else if ((option === "GROUP" || option === "NOACK") && !isGroupRead) {
       const text = `The ${option} option is only supported by XREADGROUP.`;
       throw new CommandError(`ERR ${text} You called XREAD instead.`);
     } else if (option === "GROUP" && left > 1) {
       [group, consumer] = [textOf(given), textOf(next)];
       at++;
     } else if (option === "NOACK") {
-      isAcknowledged = true;
+      isNoAck = true;
       continue;
     } else if (option === "STREAMS" && left > 0) {
-      if (left % 2 === 1) throw unbalanced(name, isGroups);
-      if (isGroups && group === undefined) {
+      if (left % 2 === 1) throw unbalanced(name, isGroupRead);
+      if (isGroupRead && group === undefined) {
         throw new CommandError("ERR Missing GROUP option for XREADGROUP");
       }
       const keys = args.slice(at + 1, at + 1 + left / 2);
       const from = args.slice(at + 1 + left / 2);
-      return { keys, from, count, blockMs, group, consumer, isAcknowledged };
+      return { keys, from, count, blockMs, group, consumer, isNoAck };
     } else throw new CommandError(syntaxError);
     at++;
   }
   throw new CommandError(syntaxError);
 }
 
-function unbalanced(name: string, isGroups: boolean): CommandError {
-  const choices = isGroups ? "an ID or '>'" : "an ID, '+', or '$'";
+function unbalanced(name: string, isGroupRead: boolean): CommandError {
+  const choices = isGroupRead ? "an ID or '>'" : "an ID, '+', or '$'";
   const each = `for each stream key ${choices} must be specified.`;
   return new CommandError(`ERR Unbalanced '${name}' list of streams: ${each}`);
 }
@@ -122,8 +122,8 @@ function read(items: Items, args: Args): Reply {
   });
   for (const [at, key] of keys.entries()) {
     // After blocking, a value of another type is not an error.
-    const isOther = items.hasWaited && items.kind(key) !== "stream";
-    const stream = isOther ? undefined : openStream(items, key);
+    const isWrongType = items.hasWaited && items.kind(key) !== "stream";
+    const stream = isWrongType ? undefined : openStream(items, key);
     const start = starts[at] ?? highestId;
     if (stream === undefined || (start !== "last" && start >= stream.lastId)) continue;
     const entries = entryReplies(
@@ -147,15 +147,15 @@ type Reader = {
   readonly stream: Stream;
   readonly groups: Groups;
   readonly group: Group;
-  readonly wanted: ReadOptions;
+  readonly options: ReadOptions;
   readonly wall: number;
 };
 
 /** The entries that no consumer of the group has read. */
-function readNew({ stream, groups, group, wanted, wall }: Reader): Reply[] {
-  const { consumer: name, isAcknowledged } = wanted;
-  const unread = stream.range(group.lastId + 1n, highestId, countFor(stream, wanted));
-  const entries = entriesWithinLimit(unread, wanted);
+function readNew({ stream, groups, group, options, wall }: Reader): Reply[] {
+  const { consumer: name, isNoAck } = options;
+  const unread = stream.range(group.lastId + 1n, highestId, countFor(stream, options));
+  const entries = entriesWithinLimit(unread, options);
   if (entries.length === 0) return [];
   const { firstId } = stream;
   for (const { id } of entries) {
@@ -165,12 +165,12 @@ function readNew({ stream, groups, group, wanted, wall }: Reader): Reply[] {
     group.entriesRead = isCounted ? (group.entriesRead ?? 0) + 1 : stream.countTo(id);
     // ⚑ group-delivers-once
     group.lastId = id;
-    if (isAcknowledged) continue;
+    if (isNoAck) continue;
     groups.removePending(group.name, id);
     groups.putPending(group.name, { id, consumer: name, deliveredAt: wall, deliveryCount: 1 });
   }
   groups.put(group);
-  const added = isAcknowledged ? 0 : entries.length;
+  const added = isNoAck ? 0 : entries.length;
   const consumer = groups.consumer(group.name, name);
   const pending = (consumer?.pending ?? 0) + added;
   groups.putConsumer(group.name, { name, seenAt: wall, activeAt: wall, pending });
@@ -178,8 +178,8 @@ function readNew({ stream, groups, group, wanted, wall }: Reader): Reply[] {
 }
 
 /** Reads the consumer's pending entries. */
-function readPending({ groups, group, wanted, wall, stream }: Reader, from: StreamId): Reply[] {
-  const [name, count] = [wanted.consumer, countFor(stream, wanted)];
+function readPending({ groups, group, options, wall, stream }: Reader, from: StreamId): Reply[] {
+  const [name, count] = [options.consumer, countFor(stream, options)];
   const { activeAt = -1, pending = 0 } = groups.consumer(group.name, name) ?? {};
   const own: Pending[] = [];
   // The group's list also has the entries of all other consumers.
@@ -187,7 +187,7 @@ function readPending({ groups, group, wanted, wall, stream }: Reader, from: Stre
     if (one.consumer === name && own.push(one) === Math.min(count, pending)) break;
   }
   const replies: Reply[] = [];
-  let room = replyBytes / wanted.keys.length;
+  let room = replyBytes / options.keys.length;
   for (const one of own) {
     const entry: StreamEntry | undefined = stream.entry(one.id);
     for (const { length } of entry?.fields ?? []) room -= length;
@@ -207,9 +207,9 @@ function readPending({ groups, group, wanted, wall, stream }: Reader, from: Stre
 }
 
 function readAsGroup(items: Items, args: Args): Reply {
-  const wanted = readOptionsOf(args);
-  const name = wanted.group ?? "";
-  const starts = wanted.from.map((arg) => {
+  const options = readOptionsOf(args);
+  const name = options.group ?? "";
+  const starts = options.from.map((arg) => {
     const text = textOf(arg);
     if (text === "$") {
       throw new CommandError(
@@ -222,7 +222,7 @@ function readAsGroup(items: Items, args: Args): Reply {
       throw new CommandError("ERR The + ID is meaningless in the context of XREADGROUP");
     return text === ">" ? undefined : parsedId(arg);
   });
-  const readers = wanted.keys.map((key): Reader => {
+  const readers = options.keys.map((key): Reader => {
     const stream = openStream(items, key);
     const groups = stream && new Groups(stream);
     const group = groups?.get(name);
@@ -230,18 +230,18 @@ function readAsGroup(items: Items, args: Args): Reply {
       const text = `No such key '${textOf(key)}' or consumer group '${name}'`;
       throw new CommandError(`NOGROUP ${text} in XREADGROUP with GROUP option`);
     }
-    return { stream, groups, group, wanted, wall: items.wall };
+    return { stream, groups, group, options, wall: items.wall };
   });
   const replies: [Reply, Reply][] = [];
   for (const [at, reader] of readers.entries()) {
-    const [key = none, start] = [wanted.keys[at], starts[at]];
+    const [key = none, start] = [options.keys[at], starts[at]];
     const entries = start === undefined ? readNew(reader) : readPending(reader, start);
     if (start === undefined && entries.length === 0) continue;
     replies.push([key, entries]);
     storeStream(items, key, reader.stream);
   }
   if (replies.length > 0) return { kind: "rows", entries: replies };
-  items.wait(wanted.keys, `group ${name}`);
+  items.wait(options.keys, `group ${name}`);
   return { kind: "no-list" };
 }
 

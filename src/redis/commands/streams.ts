@@ -72,9 +72,9 @@ function add(items: Items, args: Args): Reply {
   if (id.kind === "given" && id.id === lowestId) {
     throw new CommandError("ERR The ID specified in XADD must be greater than 0-0");
   }
-  const present = openStream(items, key);
-  if (present === undefined && mustExist) return null;
-  const stream = present ?? newStream(items);
+  const existing = openStream(items, key);
+  if (existing === undefined && mustExist) return null;
+  const stream = existing ?? newStream(items);
   const added = stream.add(id, fields, items.wall);
   if (trim !== undefined) stream.trim(trim);
   storeStream(items, key, stream);

@@ -79,12 +79,16 @@ function conditionAt(
 /**
  * Whether a SET condition is met. @throws {CommandError} when the compared value is not a string
  */
-function holds(items: Items, key: Uint8Array, condition: SetOptions["condition"]): boolean {
+function isConditionMet(
+  items: Items,
+  key: Uint8Array,
+  condition: SetOptions["condition"],
+): boolean {
   if (condition === undefined) return true;
   if (typeof condition === "string")
     return (items.item(key) === undefined) === (condition === "NX");
-  const present = items.text(key);
-  return (present !== undefined && bytesEqual(present, condition.value)) === condition.isEqual;
+  const current = items.text(key);
+  return (current !== undefined && bytesEqual(current, condition.value)) === condition.isEqual;
 }
 
 /**
@@ -94,7 +98,7 @@ function holds(items: Items, key: Uint8Array, condition: SetOptions["condition"]
 export function setOptions(args: Args, wall: number, from = 3, name = "set"): SetOptions {
   let condition: SetOptions["condition"];
   let returnsOld = false;
-  let keeps = false;
+  let keepsTtl = false;
   let time: { readonly arg: Uint8Array | undefined; readonly unit: Unit } | undefined;
   let tags: string[] = [];
   for (let at = from; at < args.length; at++) {
@@ -106,8 +110,8 @@ export function setOptions(args: Args, wall: number, from = 3, name = "set"): Se
       condition = given;
       if (typeof given === "object") at++;
     } else if (option === "GET") returnsOld = true;
-    else if (option === "KEEPTTL" && time === undefined) keeps = true;
-    else if (unit !== undefined && !keeps && time === undefined && hasNext) {
+    else if (option === "KEEPTTL" && time === undefined) keepsTtl = true;
+    else if (unit !== undefined && !keepsTtl && time === undefined && hasNext) {
       time = { arg: args[++at], unit };
     } else if (option === "TAGS" && hasNext && upper(args[0]) === "HOLDFAST.SET") {
       tags = args.slice(at + 1).map((arg) => Buffer.from(arg).toString("utf8"));
@@ -116,7 +120,7 @@ export function setOptions(args: Args, wall: number, from = 3, name = "set"): Se
   }
   // An invalid option is reported before an invalid time.
   const ttl = time && lifetime(time.arg, time.unit, name, wall);
-  return { condition, returnsOld, ttl: ttl ?? (keeps ? "keep" : "default"), tags };
+  return { condition, returnsOld, ttl: ttl ?? (keepsTtl ? "keep" : "default"), tags };
 }
 
 /** SET, and HOLDFAST.SET with tags. */
@@ -124,7 +128,7 @@ export function set(items: Items, args: Args): Reply {
   const [, key = none, value = none] = args;
   const { condition, returnsOld, ttl, tags } = setOptions(args, items.wall);
   const old = returnsOld ? (items.text(key) ?? null) : null;
-  if (!holds(items, key, condition)) return old;
+  if (!isConditionMet(items, key, condition)) return old;
   store(items, key, value, ttl, tags);
   return returnsOld ? old : ok;
 }
@@ -148,7 +152,8 @@ function msetex(items: Items, args: Args): Reply {
   if (end > args.length) throw new CommandError("ERR wrong number of key-value pairs");
   const { condition, returnsOld, ttl, tags } = setOptions(args, items.wall, end, "msetex");
   if (returnsOld || typeof condition === "object") throw new CommandError(syntaxError);
-  for (let at = 2; at < end; at += 2) if (!holds(items, args[at] ?? none, condition)) return 0;
+  for (let at = 2; at < end; at += 2)
+    if (!isConditionMet(items, args[at] ?? none, condition)) return 0;
   for (let at = 2; at < end; at += 2)
     store(items, args[at] ?? none, args[at + 1] ?? none, ttl, tags);
   return 1;
@@ -170,10 +175,10 @@ function delex(items: Items, args: Args): Reply {
   if (typeof condition !== "object") {
     throw new CommandError("ERR Invalid condition. Use IFEQ, IFNE, IFDEQ, or IFDNE");
   }
-  return holds(items, key, condition) && items.remove(key) ? 1 : 0;
+  return isConditionMet(items, key, condition) && items.remove(key) ? 1 : 0;
 }
 
-function setFor(unit: Unit, command: string) {
+function setWithTtl(unit: Unit, command: string) {
   return (items: Items, [, key = none, time, value = none]: Args): Reply => {
     const ms = lifetime(time, unit, command, items.wall);
     items.put(key, value, boundedTtl(ms));
@@ -182,8 +187,8 @@ function setFor(unit: Unit, command: string) {
 }
 
 function add(items: Items, key: Uint8Array, delta: bigint): Reply {
-  const present = items.text(key);
-  const result = (present === undefined ? 0n : bigintOf(present)) + delta;
+  const current = items.text(key);
+  const result = (current === undefined ? 0n : bigintOf(current)) + delta;
   if (BigInt.asIntN(64, result) !== result) {
     throw new CommandError("ERR increment or decrement would overflow");
   }
@@ -227,14 +232,14 @@ const getrange: ItemCommand["run"] = (items, [, key = none, start, end]) => {
 function setrange(items: Items, [, key = none, at, part = none]: Args): Reply {
   const offset = integerOf(at);
   if (offset < 0) throw new CommandError("ERR offset is out of range");
-  const present = items.text(key) ?? none;
-  if (part.length === 0) return present.length;
+  const current = items.text(key) ?? none;
+  if (part.length === 0) return current.length;
   requireLength(
     offset + part.length,
     "ERR string exceeds maximum allowed size (proto-max-bulk-len)",
   );
-  const value = new Uint8Array(Math.max(present.length, offset + part.length));
-  value.set(present);
+  const value = new Uint8Array(Math.max(current.length, offset + part.length));
+  value.set(current);
   value.set(part, offset);
   items.put(key, value, "keep");
   return value.length;
@@ -277,12 +282,12 @@ export const stringCommands = itemCommands("string", {
   setex: [
     4,
     "Sets a string with a TTL in seconds.",
-    { writes: true, run: setFor(seconds, "setex") },
+    { writes: true, run: setWithTtl(seconds, "setex") },
   ],
   psetex: [
     4,
     "Sets a string with a TTL in milliseconds.",
-    { writes: true, run: setFor(milliseconds, "psetex") },
+    { writes: true, run: setWithTtl(milliseconds, "psetex") },
   ],
   getset: [
     3,
@@ -321,7 +326,7 @@ export const stringCommands = itemCommands("string", {
     {
       writes: true,
       run: (items, [, key = none, value = none]) =>
-        holds(items, key, { isEqual: true, value }) && items.remove(key) ? 1 : 0,
+        isConditionMet(items, key, { isEqual: true, value }) && items.remove(key) ? 1 : 0,
     },
   ],
   getex: [
@@ -390,8 +395,8 @@ export const stringCommands = itemCommands("string", {
       writes: true,
       run: (items, [, key = none, by]) => {
         const noFloat = "ERR value is not a valid float";
-        const present = items.text(key);
-        const old = present === undefined ? 0n : decimalOf(present, noFloat);
+        const current = items.text(key);
+        const old = current === undefined ? 0n : decimalOf(current, noFloat);
         const sum = sumText(old, decimalOf(by, noFloat), infinite);
         const text = utf8(sum);
         items.put(key, text, "keep");
@@ -436,9 +441,9 @@ export const stringCommands = itemCommands("string", {
       keys: pairs,
       run: (items, args) => {
         requirePairs(args);
-        const isTaken = args.some((key, at) => at % 2 === 1 && items.item(key) !== undefined);
-        if (!isTaken) putPairs(items, args);
-        return isTaken ? 0 : 1;
+        const anyExists = args.some((key, at) => at % 2 === 1 && items.item(key) !== undefined);
+        if (!anyExists) putPairs(items, args);
+        return anyExists ? 0 : 1;
       },
     },
   ],

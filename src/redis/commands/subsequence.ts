@@ -35,9 +35,9 @@ function tableOf(first: Uint8Array, second: Uint8Array, width: number): Int32Arr
   const table = new Int32Array((first.length + 1) * width).fill(-1, 0, width);
   for (let i = 0, at = 0; i < first.length; i++) {
     const row = (first[i] ?? 0) * width;
-    for (let arg = 0, carry = 0; arg < width; arg++, at++) {
+    for (let word = 0, carry = 0; word < width; word++, at++) {
       const above = table[at] ?? 0;
-      const matched = above & (masks[row + arg] ?? 0);
+      const matched = above & (masks[row + word] ?? 0);
       const sum = (above + matched + carry) | 0;
       carry = (matched | (above & ~sum)) >>> 31;
       table[at + width] = sum | (above & ~matched);

@@ -11,7 +11,7 @@ function numberAt(state: LuaState, index: number): number {
 
 type Run = (state: LuaState) => number;
 
-function one(operation: (value: number) => number): Run {
+function unary(operation: (value: number) => number): Run {
   return (state) => {
     lua.lua_pushnumber(state, operation(numberAt(state, 1)) | 0);
     return 1;
@@ -26,7 +26,7 @@ function shift(operation: (value: number, by: number) => number): Run {
   };
 }
 
-function all(operation: (a: number, b: number) => number): Run {
+function variadic(operation: (a: number, b: number) => number): Run {
   return (state) => {
     let value = numberAt(state, 1);
     for (let at = lua.lua_gettop(state); at > 1; at--)
@@ -43,12 +43,12 @@ function swapped(value: number): number {
 }
 
 export const bitFunctions: Readonly<Record<string, Run>> = {
-  tobit: one((value) => value),
-  bnot: one((value) => ~value),
-  bswap: one(swapped),
-  band: all((a, b) => a & b),
-  bor: all((a, b) => a | b),
-  bxor: all((a, b) => a ^ b),
+  tobit: unary((value) => value),
+  bnot: unary((value) => ~value),
+  bswap: unary(swapped),
+  band: variadic((a, b) => a & b),
+  bor: variadic((a, b) => a | b),
+  bxor: variadic((a, b) => a ^ b),
   lshift: shift((value, by) => value << by),
   rshift: shift((value, by) => value >>> by),
   arshift: shift((value, by) => value >> by),

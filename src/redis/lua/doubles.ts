@@ -24,7 +24,7 @@ type Tables = { luaH_next(state: State, table: object, keyAt: number): boolean }
 type Arguments = {
   luaL_checknumber(state: State, index: number): number;
   luaL_checkinteger(state: State, index: number): number;
-  luaL_optinteger(state: State, index: number, normal: number): number;
+  luaL_optinteger(state: State, index: number, fallback: number): number;
 };
 
 const integerMax = 2 ** 31 - 1;
@@ -71,11 +71,11 @@ export function truncateFractions(require: NodeJS.Require): void {
   const api = require("fengari/src/lapi.js") as Api;
   const checks = require("fengari/src/lauxlib.js") as Arguments;
   checks.luaL_checkinteger = (state, index) => {
-    const whole = Math.trunc(checks.luaL_checknumber(state, index)) || 0;
-    return Math.max(-integerMax, Math.min(integerMax, whole));
+    const integer = Math.trunc(checks.luaL_checknumber(state, index)) || 0;
+    return Math.max(-integerMax, Math.min(integerMax, integer));
   };
-  checks.luaL_optinteger = (state, index, normal) => {
-    return api.lua_type(state, index) <= 0 ? normal : checks.luaL_checkinteger(state, index);
+  checks.luaL_optinteger = (state, index, fallback) => {
+    return api.lua_type(state, index) <= 0 ? fallback : checks.luaL_checkinteger(state, index);
   };
 }
 

@@ -196,13 +196,13 @@ function meterTableLibrary(require: NodeJS.Require): void {
     write(state, index, at);
   };
   // It also concatenates them before the result is charged as a string.
-  const joining = require("fengari/src/lauxlib.js") as BufferApi;
-  const { luaL_addlstring: addText, luaL_addvalue: addValue } = joining;
-  joining.luaL_addlstring = (buffer, text, length) => {
+  const buffers = require("fengari/src/lauxlib.js") as BufferApi;
+  const { luaL_addlstring: addText, luaL_addvalue: addValue } = buffers;
+  buffers.luaL_addlstring = (buffer, text, length) => {
     spendText(length);
     addText(buffer, text, length);
   };
-  joining.luaL_addvalue = (buffer) => {
+  buffers.luaL_addvalue = (buffer) => {
     spendText(elements.lua_rawlen(buffer.L, -1));
     addValue(buffer);
   };
@@ -252,7 +252,7 @@ const instructionsPerValue = 4;
  * Reserves stack space for a value and charges a few instructions for it. Otherwise a cyclic table
  * would make a library function loop forever.
  */
-export function makeRoom(state: LuaState): void {
+export function reserveStack(state: LuaState): void {
   spendInstructions(instructionsPerValue);
   if (!lua.lua_checkstack(state, 16)) failLua(state, "reached lua stack limit");
 }

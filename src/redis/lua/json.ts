@@ -7,8 +7,8 @@ import {
   failAtLine,
   type LuaState,
   lua,
-  makeRoom,
   numberText,
+  reserveStack,
   spendInstructions,
   spendText,
   typeName,
@@ -43,7 +43,7 @@ function defaults(): Settings {
 }
 
 function push(state: LuaState, value: Json, depth: number): void {
-  makeRoom(state);
+  reserveStack(state);
   if (value === null) lua.lua_pushlightuserdata(state, jsonNull);
   else if (typeof value === "boolean") lua.lua_pushboolean(state, value);
   else if (typeof value === "number") lua.lua_pushnumber(state, value);
@@ -66,7 +66,7 @@ function push(state: LuaState, value: Json, depth: number): void {
 }
 
 /** Parses JSON from a byte string. Non-ASCII escapes are converted to UTF-8. */
-function parsed(text: Uint8Array): Json {
+function parseJson(text: Uint8Array): Json {
   const source = Buffer.from(text.buffer, text.byteOffset, text.length).toString("latin1");
   const plain = source.replace(/(?:\\u[0-9a-f]{4})+|\\./gis, (escapes) => {
     if (!/^\\u/i.test(escapes) || !/\\u(?!00[0-7])/i.test(escapes)) return escapes;
@@ -78,8 +78,8 @@ function parsed(text: Uint8Array): Json {
 
 /** Escape sequences by byte value; undefined if the byte needs no escaping. */
 const escapes: readonly (Uint8Array | undefined)[] = Array.from({ length: 256 }, (_, byte) => {
-  const sign = String.fromCharCode(byte);
-  const letter = '"\\/bfnrt'['"\\/\b\f\n\r\t'.indexOf(sign)];
+  const char = String.fromCharCode(byte);
+  const letter = '"\\/bfnrt'['"\\/\b\f\n\r\t'.indexOf(char)];
   if (letter !== undefined) return utf8(`\\${letter}`);
   const isControl = byte < 0x20 || byte === 0x7f;
   return isControl ? utf8(`\\u${byte.toString(16).padStart(4, "0")}`) : undefined;
@@ -125,7 +125,7 @@ function write(
   index: number,
   { writer, settings, depth }: { writer: Writer; settings: Settings; depth: number },
 ): void {
-  makeRoom(state);
+  reserveStack(state);
   const type = lua.lua_type(state, index);
   if (type === lua.LUA_TSTRING) writeText(writer, lua.lua_tostring(state, index) ?? emptyBytes);
   else if (type === lua.LUA_TNUMBER) {
@@ -150,14 +150,14 @@ function isNull(state: LuaState, index: number): boolean {
   return lua.lua_touserdata(state, index) === jsonNull;
 }
 
-function writeTable(state: LuaState, index: number, how: Parameters<typeof write>[2]): void {
-  const { writer, settings } = how;
+function writeTable(state: LuaState, index: number, context: Parameters<typeof write>[2]): void {
+  const { writer, settings } = context;
   const length = listLength(state, index, settings);
   if (length !== undefined) {
     for (let at = 1; at <= length; at++) {
       writer.u8(at === 1 ? 0x5b : 0x2c);
       lua.lua_rawgeti(state, index, at);
-      write(state, lua.lua_gettop(state), how);
+      write(state, lua.lua_gettop(state), context);
       lua.lua_pop(state, 1);
     }
     writer.u8(0x5d);
@@ -179,7 +179,7 @@ function writeTable(state: LuaState, index: number, how: Parameters<typeof write
       failAtLine(state, `Cannot serialise ${typeName(state, type)}: ${reason}`);
     }
     writer.u8(0x3a);
-    write(state, top, how);
+    write(state, top, context);
     lua.lua_pop(state, 1);
   }
   writer.u8(0x7d);
@@ -189,10 +189,10 @@ function writeTable(state: LuaState, index: number, how: Parameters<typeof write
 function optionalNumber(
   state: LuaState,
   index: number,
-  present: number,
+  current: number,
   [min, max]: [number, number],
 ) {
-  if (lua.lua_type(state, index) !== lua.LUA_TNUMBER) return present;
+  if (lua.lua_type(state, index) !== lua.LUA_TNUMBER) return current;
   const value = lua.lua_tonumber(state, index);
   if (Number.isInteger(value) && value >= min && value <= max) return value;
   return failAtLine(state, `bad argument #${index} (expected integer between ${min} and ${max})`);
@@ -219,7 +219,7 @@ export const jsonFunctions: Readonly<Record<string, (state: LuaState) => number>
     const text = lua.lua_tostring(state, 1) ?? emptyBytes;
     let value: Json;
     try {
-      value = parsed(text);
+      value = parseJson(text);
     } catch {
       return failAtLine(state, "Expected value but found invalid token");
     }

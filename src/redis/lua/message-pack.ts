@@ -2,7 +2,7 @@
 
 import { DecodeError, Writer } from "../../base/binary.js";
 import { emptyBytes } from "../../base/bytes.js";
-import { failLua, type LuaState, lua, makeRoom, spendText } from "./interpreter.js";
+import { failLua, type LuaState, lua, reserveStack, spendText } from "./interpreter.js";
 
 /** The maximum table nesting. Deeper tables are encoded as nil. */
 const depthMax = 16;
@@ -22,7 +22,7 @@ function writeBigEndian(writer: Writer, value: number | bigint, bytes: number): 
 /**
  * Writes a header with a length: in the type byte if it fits, otherwise in 1, 2 or 4 more bytes.
  */
-function head(
+function writeHeader(
   writer: Writer,
   length: number,
   [small, max, first, hasByte]: readonly [number, number, number, boolean],
@@ -36,7 +36,7 @@ function head(
   }
 }
 
-const heads = {
+const headers = {
   text: [0xa0, 31, 0xd9, true],
   list: [0x90, 15, 0xdc, false],
   map: [0x80, 15, 0xde, false],
@@ -79,7 +79,7 @@ function listLength(state: LuaState, index: number): number | undefined {
 
 /** Writes the value at an absolute index of the stack. */
 function write(state: LuaState, index: number, writer: Writer, depth: number): void {
-  makeRoom(state);
+  reserveStack(state);
   switch (lua.lua_type(state, index)) {
     case lua.LUA_TNUMBER:
       writeNumber(writer, lua.lua_tonumber(state, index));
@@ -87,7 +87,7 @@ function write(state: LuaState, index: number, writer: Writer, depth: number): v
     case lua.LUA_TSTRING: {
       const text = lua.lua_tostring(state, index) ?? emptyBytes;
       spendText(text.length);
-      head(writer, text.length, heads.text);
+      writeHeader(writer, text.length, headers.text);
       writer.raw(text);
       return;
     }
@@ -106,7 +106,7 @@ function write(state: LuaState, index: number, writer: Writer, depth: number): v
 function writeTable(state: LuaState, index: number, writer: Writer, depth: number): void {
   const length = listLength(state, index);
   if (length !== undefined) {
-    head(writer, length, heads.list);
+    writeHeader(writer, length, headers.list);
     for (let at = 1; at <= length; at++) {
       lua.lua_rawgeti(state, index, at);
       write(state, lua.lua_gettop(state), writer, depth);
@@ -117,7 +117,7 @@ function writeTable(state: LuaState, index: number, writer: Writer, depth: numbe
   let count = 0;
   lua.lua_pushnil(state);
   for (; lua.lua_next(state, index) !== 0; count++) lua.lua_pop(state, 1);
-  head(writer, count, heads.map);
+  writeHeader(writer, count, headers.map);
   lua.lua_pushnil(state);
   while (lua.lua_next(state, index) !== 0) {
     const top = lua.lua_gettop(state);
@@ -145,7 +145,7 @@ class Unpacker {
   /** @throws {DecodeError} when the value is truncated or unknown */
   push(state: LuaState, depth = 0): void {
     if (depth > 128) throw new DecodeError("nesting too deep");
-    makeRoom(state);
+    reserveStack(state);
     const first = this.#number(1);
     if (first < 0x80) lua.lua_pushnumber(state, first);
     else if (first >= 0xe0) lua.lua_pushnumber(state, first - 0x100);

@@ -18,9 +18,11 @@ export function isNumberKind(kind: string): boolean {
 /** Formats a number, padded to at least `width` characters. */
 export function formatNumber(value: number, conversion: Conversion, width: number): string {
   const { kind, flags, precision } = conversion;
-  const isWhole = bases[kind] !== undefined;
-  const [head, digits] = isWhole ? wholeParts(value, conversion) : realParts(value, conversion);
-  const hasZeros = isWhole ? precision === undefined : Number.isFinite(value);
+  const isInteger = bases[kind] !== undefined;
+  const [head, digits] = isInteger
+    ? integerParts(value, conversion)
+    : floatParts(value, conversion);
+  const hasZeros = isInteger ? precision === undefined : Number.isFinite(value);
   let text = (head + digits).padStart(width);
   if (flags.includes("-")) text = (head + digits).padEnd(width);
   else if (flags.includes("0") && hasZeros) text = head + digits.padStart(width - head.length, "0");
@@ -32,19 +34,19 @@ function signOf(isNegative: boolean, flags: string): string {
   return ["+", " "].find((sign) => flags.includes(sign)) ?? "";
 }
 
-function wholeParts(value: number, { kind, flags, precision = 1 }: Conversion): [string, string] {
+function integerParts(value: number, { kind, flags, precision = 1 }: Conversion): [string, string] {
   const isSigned = kind === "d" || kind === "i";
-  const isHeld = Math.abs(value) < 2 ** (isSigned ? 63 : 64);
-  const given = isHeld ? BigInt(Math.trunc(value)) : -(2n ** 63n);
-  const whole = isSigned ? given : BigInt.asUintN(64, given);
-  const plain = whole === 0n ? "" : (whole < 0n ? -whole : whole).toString(bases[kind]);
+  const isInRange = Math.abs(value) < 2 ** (isSigned ? 63 : 64);
+  const given = isInRange ? BigInt(Math.trunc(value)) : -(2n ** 63n);
+  const integer = isSigned ? given : BigInt.asUintN(64, given);
+  const plain = integer === 0n ? "" : (integer < 0n ? -integer : integer).toString(bases[kind]);
   const digits = plain.padStart(precision, "0");
-  if (isSigned) return [signOf(whole < 0n, flags), digits];
-  if (!flags.includes("#") || whole === 0n || kind === "u") return ["", digits];
+  if (isSigned) return [signOf(integer < 0n, flags), digits];
+  if (!flags.includes("#") || integer === 0n || kind === "u") return ["", digits];
   return [kind === "o" ? "0" : "0x", digits];
 }
 
-function realParts(value: number, conversion: Conversion): [string, string] {
+function floatParts(value: number, conversion: Conversion): [string, string] {
   const { flags, precision = defaultPrecision } = conversion;
   const sign = signOf(value < 0 || Object.is(value, -0), flags);
   const size = Math.abs(value);
@@ -88,9 +90,9 @@ function scaled(size: number, power: number): bigint {
   const twos = Math.max(1, biased) - 1075;
   const part = (base: bigint, exponent: number): bigint => base ** BigInt(Math.max(0, exponent));
   const mantissa = biased === 0 ? fraction : fraction | (1n << 52n);
-  const above = mantissa * part(2n, twos) * part(10n, power);
-  const below = part(2n, -twos) * part(10n, -power);
-  const [whole, twiceRest] = [above / below, 2n * (above % below)];
-  const isUp = twiceRest > below || (twiceRest === below && whole % 2n === 1n);
-  return isUp ? whole + 1n : whole;
+  const numerator = mantissa * part(2n, twos) * part(10n, power);
+  const denominator = part(2n, -twos) * part(10n, -power);
+  const [integer, twiceRest] = [numerator / denominator, 2n * (numerator % denominator)];
+  const isUp = twiceRest > denominator || (twiceRest === denominator && integer % 2n === 1n);
+  return isUp ? integer + 1n : integer;
 }

@@ -16,7 +16,7 @@ const capturesMax = 32;
 /** How deep captures and repetitions may be nested in each other. */
 const depthMax = 200;
 
-const code = (sign: string): number => sign.charCodeAt(0);
+const code = (char: string): number => char.charCodeAt(0);
 const [percent, dot, caret, dollar, minus] = [..."%.^$-"].map(code) as [
   number,
   number,
@@ -115,14 +115,14 @@ export class PatternSearch {
     let [offset, at] = [start, from];
     while (at < pattern.length) {
       this.#step();
-      const sign = pattern[at];
+      const char = pattern[at];
       const next = pattern[at + 1] ?? 0;
-      if (sign === openGroup) return this.#open(offset, at + 1);
-      if (sign === closeGroup) return this.#close(offset, at + 1);
-      if (sign === dollar && at + 1 === pattern.length) {
+      if (char === openGroup) return this.#open(offset, at + 1);
+      if (char === closeGroup) return this.#close(offset, at + 1);
+      if (char === dollar && at + 1 === pattern.length) {
         return offset === text.length ? offset : undefined;
       }
-      if (sign === percent && (next === code("b") || next === code("f") || isDigit(next))) {
+      if (char === percent && (next === code("b") || next === code("f") || isDigit(next))) {
         const end = this.#special(offset, at, next);
         if (end === undefined) return undefined;
         offset = end;
@@ -130,17 +130,17 @@ export class PatternSearch {
         continue;
       }
       const end = this.#endOfItem(at);
-      const repeated = pattern[end];
-      if (repeated === star || repeated === plus) {
-        return this.#greedyMatch(offset, { at, end, least: repeated === plus ? 1 : 0 });
+      const quantifier = pattern[end];
+      if (quantifier === star || quantifier === plus) {
+        return this.#greedyMatch(offset, { at, end, least: quantifier === plus ? 1 : 0 });
       }
-      if (repeated === minus) return this.#lazyMatch(offset, at, end);
-      const fits = this.#fits(offset, at, end);
-      if (repeated === questionMark) {
-        const longer = fits ? this.#match(offset + 1, end + 1) : undefined;
+      if (quantifier === minus) return this.#lazyMatch(offset, at, end);
+      const isMatch = this.#matchesItem(offset, at, end);
+      if (quantifier === questionMark) {
+        const longer = isMatch ? this.#match(offset + 1, end + 1) : undefined;
         if (longer !== undefined) return longer;
         at = end + 1;
-      } else if (fits) {
+      } else if (isMatch) {
         offset++;
         at = end;
       } else return undefined;
@@ -167,13 +167,13 @@ export class PatternSearch {
     return end + 1;
   }
 
-  #fits(offset: number, at: number, end: number): boolean {
+  #matchesItem(offset: number, at: number, end: number): boolean {
     const byte = this.#text[offset];
     if (byte === undefined) return false;
-    const sign = this.#pattern[at];
-    if (sign === dot) return true;
-    if (sign === percent) return isOfClass(byte, this.#pattern[at + 1] ?? 0);
-    return sign === openSet ? this.#isInSet(byte, at, end - 1) : sign === byte;
+    const char = this.#pattern[at];
+    if (char === dot) return true;
+    if (char === percent) return isOfClass(byte, this.#pattern[at + 1] ?? 0);
+    return char === openSet ? this.#isInSet(byte, at, end - 1) : char === byte;
   }
 
   /** @param last the offset of the closing bracket */
@@ -182,14 +182,14 @@ export class PatternSearch {
     const isInverted = pattern[first + 1] === caret;
     for (let at = first + (isInverted ? 2 : 1); at < last; at++) {
       this.#step();
-      const sign = pattern[at] ?? 0;
-      if (sign === percent) {
+      const char = pattern[at] ?? 0;
+      if (char === percent) {
         at++;
         if (isOfClass(byte, pattern[at] ?? 0)) return !isInverted;
       } else if (pattern[at + 1] === minus && at + 2 < last) {
-        if (sign <= byte && byte <= (pattern[at + 2] ?? 0)) return !isInverted;
+        if (char <= byte && byte <= (pattern[at + 2] ?? 0)) return !isInverted;
         at += 2;
-      } else if (sign === byte) return !isInverted;
+      } else if (char === byte) return !isInverted;
     }
     return isInverted;
   }
@@ -199,7 +199,7 @@ export class PatternSearch {
     { at, end, least }: { readonly at: number; readonly end: number; readonly least: number },
   ): number | undefined {
     let count = 0;
-    for (; this.#fits(offset + count, at, end); count++) this.#step();
+    for (; this.#matchesItem(offset + count, at, end); count++) this.#step();
     for (; count >= least; count--) {
       const matchEnd = this.#match(offset + count, end + 1);
       if (matchEnd !== undefined) return matchEnd;
@@ -211,7 +211,7 @@ export class PatternSearch {
     for (let offset = start; ; offset++) {
       const matchEnd = this.#match(offset, end + 1);
       if (matchEnd !== undefined) return matchEnd;
-      if (!this.#fits(offset, at, end)) return undefined;
+      if (!this.#matchesItem(offset, at, end)) return undefined;
     }
   }
 

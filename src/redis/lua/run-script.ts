@@ -25,7 +25,7 @@ import { jsonFunctions, jsonNull, resetJson } from "./json.js";
 import { mathFunctions } from "./math-library.js";
 import { packFunctions } from "./message-pack.js";
 import { prelude } from "./prelude.js";
-import { headOf } from "./shebang.js";
+import { parseShebang } from "./shebang.js";
 import { format } from "./string-format.js";
 import { searchFunctions } from "./string-library.js";
 import { structFunctions } from "./struct-library.js";
@@ -104,16 +104,16 @@ class Interpreter {
       lua.lua_rawgeti(state, 2, cached.index);
       return;
     }
-    const { body } = headOf(source);
+    const { body } = parseShebang(source);
     if (lauxlib.luaL_loadbuffer(state, body, body.length, utf8("@user_script")) !== lua.LUA_OK) {
       const text = textAt(state, -1);
       throw new CommandError(`ERR Error compiling script (new function): ${text}`);
     }
-    this.#keep(sha, source.length);
+    this.#cache(sha, source.length);
   }
 
   /** Caches the function on top of the stack, evicting the oldest entries if necessary. */
-  #keep(sha: string, bytes: number): void {
+  #cache(sha: string, bytes: number): void {
     const { state } = this;
     if (bytes > compiledBytesMax) return;
     this.#bytes += bytes;
@@ -240,10 +240,10 @@ function setFunctions(
 }
 
 /** Replication flags for scripts, which have no effect here. */
-const copyFlags = { REPL_NONE: 0, REPL_AOF: 1, REPL_SLAVE: 2, REPL_REPLICA: 2, REPL_ALL: 3 };
+const replFlags = { REPL_NONE: 0, REPL_AOF: 1, REPL_SLAVE: 2, REPL_REPLICA: 2, REPL_ALL: 3 };
 const [major = 0, minor = 0, patch = 0] = redisVersion.split(".").map(Number);
-const numbers = {
-  ...copyFlags,
+const constants = {
+  ...replFlags,
   LOG_DEBUG: 0,
   LOG_VERBOSE: 1,
   LOG_NOTICE: 2,
@@ -286,7 +286,7 @@ function pushRedis(state: LuaState): void {
     },
     set_repl: (at) => {
       const names = "REPL_AOF, REPL_REPLICA, REPL_ALL or REPL_NONE";
-      const isKnown = Object.values<number>(copyFlags).includes(lua.lua_tonumber(at, 1));
+      const isKnown = Object.values<number>(replFlags).includes(lua.lua_tonumber(at, 1));
       return isKnown ? 0 : failLua(at, `Invalid replication flags. Use ${names}.`);
     },
     breakpoint: () => 0,
@@ -301,7 +301,7 @@ function pushRedis(state: LuaState): void {
       return 1;
     },
   });
-  for (const [name, value] of Object.entries(numbers)) {
+  for (const [name, value] of Object.entries(constants)) {
     lua.lua_pushnumber(state, value);
     lua.lua_setfield(state, -2, utf8(name));
   }

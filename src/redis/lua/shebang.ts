@@ -15,7 +15,7 @@ const flags = [
 ];
 const newline = 0x0a;
 
-export type ScriptHead = {
+export type Shebang = {
   /** The script without its first line, which is left empty so that lines keep their numbers. */
   readonly body: Uint8Array;
   readonly isRead: boolean;
@@ -28,7 +28,7 @@ export function isForUpstash(source: Uint8Array): boolean {
 }
 
 /** @throws {CommandError} when the line has an unknown engine, option or flag */
-export function headOf(source: Uint8Array): ScriptHead {
+export function parseShebang(source: Uint8Array): Shebang {
   if (source[0] !== 0x23 || source[1] !== 0x21) return { body: source, isRead: false };
   const end = source.indexOf(newline);
   if (end < 0) throw new CommandError("ERR Invalid script shebang");

@@ -6,7 +6,7 @@ import {
   failAtLine,
   type LuaState,
   lua,
-  makeRoom,
+  reserveStack,
   spendInstructions,
   spendText,
   typeName,
@@ -54,18 +54,18 @@ function withPatternErrors<T>(state: LuaState, run: () => T): T {
 
 /** Finds the first match at or after `from`. A `^` anchors it at `from`. */
 function search(text: Uint8Array, pattern: Uint8Array, from: number): Match | undefined {
-  const isFixed = pattern[0] === caret;
+  const isAnchored = pattern[0] === caret;
   const one = new PatternSearch(text, pattern, counter());
   for (let start = from; start <= text.length; start++) {
-    const end = one.at(start, isFixed ? 1 : 0);
+    const end = one.at(start, isAnchored ? 1 : 0);
     if (end !== undefined) return { start, end, search: one };
-    if (isFixed) return undefined;
+    if (isAnchored) return undefined;
   }
   return undefined;
 }
 
 function pushCapture(state: LuaState, text: Uint8Array, { start, end }: Capture): void {
-  makeRoom(state);
+  reserveStack(state);
   if (end === undefined) lua.lua_pushnumber(state, start + 1);
   else lua.lua_pushstring(state, text.subarray(start, end));
 }
@@ -151,20 +151,20 @@ function expandReplacement(
   state: LuaState,
   text: Uint8Array,
   replacement: Uint8Array,
-  [whole, captures]: readonly [Capture, readonly Capture[]],
+  [fullMatch, captures]: readonly [Capture, readonly Capture[]],
 ): Uint8Array[] {
   const pieces: Uint8Array[] = [];
   let from = 0;
   for (let at = replacement.indexOf(percent); at >= 0; at = replacement.indexOf(percent, from)) {
     pieces.push(replacement.subarray(from, at));
     from = at + 2;
-    const sign = replacement[at + 1] ?? 0;
-    const index = sign - zero;
+    const char = replacement[at + 1] ?? 0;
+    const index = char - zero;
     if (index < 0 || index > 9) {
       pieces.push(replacement.subarray(at + 1, at + 2));
       continue;
     }
-    const group = index === 0 ? whole : captures[index - 1];
+    const group = index === 0 ? fullMatch : captures[index - 1];
     if (group === undefined) return failAtLine(state, "invalid capture index");
     pushCapture(state, text, group);
     pieces.push((lua.lua_tostring(state, -1) ?? emptyBytes).slice());
@@ -178,10 +178,10 @@ function expandReplacement(
 function lookUpReplacement(
   state: LuaState,
   text: Uint8Array,
-  [whole, captures]: readonly [Capture, readonly Capture[]],
+  [fullMatch, captures]: readonly [Capture, readonly Capture[]],
 ): Uint8Array[] {
   if (lua.lua_type(state, 3) === lua.LUA_TTABLE) {
-    pushCapture(state, text, captures[0] ?? whole);
+    pushCapture(state, text, captures[0] ?? fullMatch);
     lua.lua_gettable(state, 3);
   } else {
     lua.lua_pushvalue(state, 3);
@@ -194,7 +194,7 @@ function lookUpReplacement(
     return failAtLine(state, `invalid replacement value (a ${typeName(state, type)})`);
   }
   const value = isRetained
-    ? text.subarray(whole.start, whole.end)
+    ? text.subarray(fullMatch.start, fullMatch.end)
     : (lua.lua_tostring(state, -1) ?? emptyBytes).slice();
   lua.lua_pop(state, 1);
   return [value];
@@ -210,17 +210,17 @@ const gsub: Run = (state) => {
   }
   const replacement = isText ? textArgument(state, 3, "gsub") : emptyBytes;
   const max = lua.lua_type(state, 4) > 0 ? lua.lua_tonumber(state, 4) : Number.POSITIVE_INFINITY;
-  const isFixed = pattern[0] === caret;
+  const isAnchored = pattern[0] === caret;
   return withPatternErrors(state, () => {
     const one = new PatternSearch(text, pattern, counter());
     const pieces: Uint8Array[] = [];
     let [count, offset, retained] = [0, 0, 0];
     while (count < max && offset <= text.length) {
-      const end = one.at(offset, isFixed ? 1 : 0);
+      const end = one.at(offset, isAnchored ? 1 : 0);
       if (end !== undefined) {
         count++;
-        const whole = { start: offset, end };
-        const captured = [whole, one.capturesOrWhole(offset, end)] as const;
+        const fullMatch = { start: offset, end };
+        const captured = [fullMatch, one.capturesOrWhole(offset, end)] as const;
         pieces.push(text.subarray(retained, offset));
         pieces.push(
           ...(isText
@@ -230,7 +230,7 @@ const gsub: Run = (state) => {
         retained = end;
       }
       offset = end !== undefined && end > offset ? end : offset + 1;
-      if (isFixed) break;
+      if (isAnchored) break;
     }
     pieces.push(text.subarray(retained));
     lua.lua_pushstring(state, Buffer.concat(pieces));

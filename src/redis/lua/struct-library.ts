@@ -2,7 +2,7 @@
 
 import { Writer } from "../../base/binary.js";
 import { emptyBytes } from "../../base/bytes.js";
-import { failLua, type LuaState, lua, makeRoom } from "./interpreter.js";
+import { failLua, type LuaState, lua, reserveStack } from "./interpreter.js";
 
 type Field = {
   readonly kind: "integer" | "float" | "text" | "ended" | "gap";
@@ -118,7 +118,7 @@ function unpack(state: LuaState): number {
   const fields = fieldsOf(state);
   lua.lua_settop(state, 2);
   for (const field of fields) {
-    makeRoom(state);
+    reserveStack(state);
     at += field.padding(at);
     let { size } = field;
     if (field.kind === "text" && size === 0) {

@@ -4,7 +4,7 @@ import { fromUtf8, utf8 } from "../../base/bytes.js";
 import { errorReply, type Reply } from "../../resp/reply.js";
 import { doubleText, type RespVersion } from "../../resp/reply-writer.js";
 import type { Args } from "../types/args.js";
-import { type LuaState, lua, makeRoom } from "./interpreter.js";
+import { type LuaState, lua, reserveStack } from "./interpreter.js";
 import type { Table } from "./tuning.js";
 
 /** The maximum table nesting. */
@@ -36,7 +36,7 @@ export type ScriptMode = { version: RespVersion };
 
 /** A missing value is `false` in RESP2 and `nil` in RESP3. */
 export function pushReply(state: LuaState, reply: Reply, mode: ScriptMode): void {
-  makeRoom(state);
+  reserveStack(state);
   if (reply === null) pushNull(state, mode);
   else if (typeof reply === "number") lua.lua_pushnumber(state, reply);
   else if (typeof reply === "bigint") lua.lua_pushnumber(state, Number(reply));
@@ -44,7 +44,7 @@ export function pushReply(state: LuaState, reply: Reply, mode: ScriptMode): void
   else if (reply instanceof Uint8Array) lua.lua_pushstring(state, reply);
   else if (isList(reply)) pushList(state, reply, mode);
   else if (mode.version === 3) pushResp3(state, reply, mode);
-  else pushRare(state, reply, mode);
+  else pushResp2(state, reply, mode);
 }
 
 function pushNull(state: LuaState, { version }: ScriptMode): void {
@@ -52,9 +52,9 @@ function pushNull(state: LuaState, { version }: ScriptMode): void {
   else lua.lua_pushboolean(state, false);
 }
 
-type Rare = Exclude<Reply, null | number | bigint | string | Uint8Array | readonly Reply[]>;
+type TaggedReply = Exclude<Reply, null | number | bigint | string | Uint8Array | readonly Reply[]>;
 
-function pushRare(state: LuaState, reply: Rare, mode: ScriptMode): void {
+function pushResp2(state: LuaState, reply: TaggedReply, mode: ScriptMode): void {
   switch (reply.kind) {
     case "status":
       pushTagged(state, "ok", reply.text);
@@ -90,7 +90,7 @@ function pushRare(state: LuaState, reply: Rare, mode: ScriptMode): void {
 }
 
 /** RESP3-only types become tables with a single field that names the type. */
-function pushResp3(state: LuaState, reply: Rare, mode: ScriptMode): void {
+function pushResp3(state: LuaState, reply: TaggedReply, mode: ScriptMode): void {
   if (reply.kind === "boolean") lua.lua_pushboolean(state, reply.value);
   else if (reply.kind === "pairs") pushList(state, reply.entries, mode);
   else if (reply.kind === "double") {
@@ -108,7 +108,7 @@ function pushResp3(state: LuaState, reply: Rare, mode: ScriptMode): void {
       lua.lua_settable(state, -3);
     }
     lua.lua_setfield(state, -2, utf8(reply.kind === "set" ? "set" : "map"));
-  } else pushRare(state, reply, mode);
+  } else pushResp2(state, reply, mode);
 }
 
 /** Like `flat`, which is ten times slower. */
@@ -128,7 +128,7 @@ function pushList(state: LuaState, items: readonly Reply[], mode: ScriptMode): v
 
 /** The value at an index of the stack, as a reply. Numbers are truncated to integers. */
 export function replyAt(state: LuaState, index: number, mode: ScriptMode, depth = 0): Reply {
-  makeRoom(state);
+  reserveStack(state);
   switch (lua.lua_type(state, index)) {
     case lua.LUA_TNUMBER:
       return integerReply(lua.lua_tonumber(state, index));
@@ -155,9 +155,9 @@ export function replyAt(state: LuaState, index: number, mode: ScriptMode, depth 
 
 /** Converts a double as C does: out-of-range values become the minimum 64-bit integer. */
 function integerReply(value: number): number | bigint {
-  const whole = Math.trunc(value);
-  if (Number.isSafeInteger(whole)) return whole || 0;
-  return Math.abs(whole) < 2 ** 63 ? BigInt(whole) : -(2n ** 63n);
+  const integer = Math.trunc(value);
+  if (Number.isSafeInteger(integer)) return integer || 0;
+  return Math.abs(integer) < 2 ** 63 ? BigInt(integer) : -(2n ** 63n);
 }
 
 const tagNames = ["err", "ok", "double", "map", "set", "big_number", "verbatim_string"] as const;

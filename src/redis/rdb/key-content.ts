@@ -24,7 +24,7 @@ export const partArgsMax = 2000;
 export const partBytesMax = 1024 * 1024;
 
 /** Batches elements into commands. Each element has one or more arguments. */
-export function* inParts(name: string, elements: Iterable<readonly Arg[]>): Iterable<Part> {
+export function* batchedParts(name: string, elements: Iterable<readonly Arg[]>): Iterable<Part> {
   let args: Arg[] = [];
   let bytes = 0;
   for (const element of elements) {
@@ -54,7 +54,7 @@ export type Field = {
 /** Commands that add the fields that have not expired. */
 export function* fieldParts(fields: readonly Field[], now: number): Iterable<Part> {
   const live = fields.filter(({ expiresAt = Number.POSITIVE_INFINITY }) => expiresAt > now);
-  yield* inParts(
+  yield* batchedParts(
     "HSET",
     live.map(({ name, value }) => [name, value]),
   );

@@ -88,8 +88,8 @@ export function zipmap(bytes: Buffer): Buffer[] {
 export function intset(bytes: Buffer): Buffer[] {
   return checked("intset", () => {
     const [width, count] = [bytes.readUInt32LE(0), bytes.readUInt32LE(4)];
-    const isWhole = [2, 4, 8].includes(width) && 8 + width * count === bytes.length;
-    if (!isWhole) throw new RangeError("wrong size");
+    const isValid = [2, 4, 8].includes(width) && 8 + width * count === bytes.length;
+    if (!isValid) throw new RangeError("wrong size");
     return Array.from({ length: count }, (_, at) => integer(bytes, 8 + at * width, width));
   });
 }

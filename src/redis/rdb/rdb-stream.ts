@@ -9,43 +9,43 @@ const isDeleted = 1;
 const hasFirstFields = 2;
 const unknownCount = 2n ** 64n - 1n;
 
-/** @param form 1 since Redis 5, 2 since 7.0, 3 since 7.2, 4 since 8.6, 5 since 8.8 */
-export function* streamIn(input: RdbInput, form: number): Iterable<Part> {
+/** @param version 1 since Redis 5, 2 since 7.0, 3 since 7.2, 4 since 8.6, 5 since 8.8 */
+export function* readStream(input: RdbInput, version: number): Iterable<Part> {
   // The groups follow the entries but are needed first, so the entries are read twice.
   const start = input.offset;
   for (let strings = 2 * input.length(); strings > 0; strings--) input.string();
   const id = (): string => `${input.bigLength()}-${input.bigLength()}`;
   const [, lastId] = [input.length(), id()];
-  const [, deletedId = "", added] = form < 2 ? [] : [id(), id(), input.length()];
+  const [, deletedId = "", added] = version < 2 ? [] : [id(), id(), input.length()];
   const groups: ConsumerGroup[] = [];
   for (let left = input.length(); left > 0; left--) {
     const [name, deliveredId] = [input.string(), id()];
-    const count = form < 2 ? unknownCount : input.bigLength();
+    const count = version < 2 ? unknownCount : input.bigLength();
     const read = count === unknownCount ? undefined : Number(count);
-    groups.push({ name, deliveredId, read, ...consumersIn(input, form) });
+    groups.push({ name, deliveredId, read, ...readConsumers(input, version) });
   }
-  if (form >= 4) skipProducers(input);
+  if (version >= 4) skipProducers(input);
   const end = input.offset;
   const stream = new StreamContent(groups);
   input.seek(start);
   for (let nodes = input.length(); nodes > 0; nodes--) {
-    yield* entriesIn(stream, input.string(), listpack(input.string()));
+    yield* readNode(stream, input.string(), listpack(input.string()));
   }
   input.seek(end);
   yield* stream.end({ lastId, counts: added === undefined ? undefined : { added, deletedId } });
 }
 
 /** Ids are relative to the node's id, and most entries share the first entry's fields. */
-function* entriesIn(
+function* readNode(
   stream: StreamContent,
   nodeId: Buffer,
-  args: readonly Buffer[],
+  elements: readonly Buffer[],
 ): Iterable<Part> {
   let at = 0;
   const take = (count: number): Buffer[] => {
-    if (at + count > args.length) throw malformed();
+    if (at + count > elements.length) throw malformed();
     at += count;
-    return args.slice(at - count, at);
+    return elements.slice(at - count, at);
   };
   const integer = (): bigint => {
     const text = String(take(1)[0]);
@@ -57,7 +57,7 @@ function* entriesIn(
   take(2);
   const fields = take(count());
   take(1);
-  while (at < args.length) {
+  while (at < elements.length) {
     const flags = count();
     const time = BigInt.asUintN(64, nodeId.readBigUInt64BE(0) + integer());
     const number = BigInt.asUintN(64, nodeId.readBigUInt64BE(8) + integer());
@@ -68,7 +68,10 @@ function* entriesIn(
   }
 }
 
-function consumersIn(input: RdbInput, form: number): Pick<ConsumerGroup, "consumers" | "pending"> {
+function readConsumers(
+  input: RdbInput,
+  version: number,
+): Pick<ConsumerGroup, "consumers" | "pending"> {
   const rawId = (): string => {
     const bytes = input.bytes(16);
     return `${bytes.readBigUInt64BE(0)}-${bytes.readBigUInt64BE(8)}`;
@@ -93,13 +96,13 @@ function consumersIn(input: RdbInput, form: number): Pick<ConsumerGroup, "consum
   for (let left = input.length(); left > 0; left--) {
     const consumer = input.string();
     // The consumer's seen time and active time.
-    input.bytes(form >= 3 ? 16 : 8);
+    input.bytes(version >= 3 ? 16 : 8);
     consumers.push(consumer);
     readClaims(consumer);
   }
   // Entries that XNACK released have no consumer. Assign a placeholder, so that they can be
   // claimed.
-  if (form >= 5) readClaims("released");
+  if (version >= 5) readClaims("released");
   return { consumers, pending };
 }
 

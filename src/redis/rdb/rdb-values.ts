@@ -3,15 +3,15 @@
 
 import {
   type Arg,
+  batchedParts,
   type Field,
   fieldParts,
-  inParts,
   NotCopyable,
   type Part,
 } from "./key-content.js";
 import { intset, listpack, ziplist, zipmap } from "./packed-lists.js";
 import { DamagedFile, memorySource, RdbInput } from "./rdb-input.js";
-import { streamIn } from "./rdb-stream.js";
+import { readStream } from "./rdb-stream.js";
 
 /** Type numbers from 22 on differ between Redis and Valkey. */
 export type Vendor = "Redis" | "Valkey";
@@ -35,21 +35,21 @@ function packed(name: string, unpack: (bytes: Buffer) => Buffer[], size: number)
   return function* (input) {
     const elements = [...grouped(unpack(input.string()), size)];
     // The file has each score after its member.
-    yield* inParts(name, name === "ZADD" ? elements.map((pair) => pair.reverse()) : elements);
+    yield* batchedParts(name, name === "ZADD" ? elements.map((pair) => pair.reverse()) : elements);
   };
 }
 
 function strings(name: string, size: number): ValueReader {
   return function* (input) {
     const element = () => Array.from({ length: size }, () => input.string());
-    yield* inParts(name, counted(input, element));
+    yield* batchedParts(name, counted(input, element));
   };
 }
 
 function scored(score: (input: RdbInput) => Arg): ValueReader {
   return function* (input) {
     const element = () => [input.string(), score(input)].reverse();
-    yield* inParts("ZADD", counted(input, element));
+    yield* batchedParts("ZADD", counted(input, element));
   };
 }
 
@@ -66,7 +66,7 @@ function quicklist(node: (input: RdbInput) => Buffer[]): ValueReader {
   function* elements(input: RdbInput): Iterable<Buffer[]> {
     for (const args of counted(input, () => node(input))) yield* grouped(args, 1);
   }
-  return (input) => inParts("RPUSH", elements(input));
+  return (input) => batchedParts("RPUSH", elements(input));
 }
 
 /** A large element has a node of its own. */
@@ -76,19 +76,19 @@ function listNode(input: RdbInput): Buffer[] {
 }
 
 function* expiring({ wall }: RdbInput, fields: Iterable<Field>): Iterable<Part> {
-  const some: Field[] = [];
+  const batch: Field[] = [];
   for (const field of fields) {
-    if (some.push(field) === fieldBatchSize) yield* fieldParts(some.splice(0), wall());
+    if (batch.push(field) === fieldBatchSize) yield* fieldParts(batch.splice(0), wall());
   }
-  yield* fieldParts(some, wall());
+  yield* fieldParts(batch, wall());
 }
 
 /** Release candidates of Redis 7.4 wrote absolute times, without the earliest one in front. */
 function* redisFields(input: RdbInput, hasEarliest: boolean): Iterable<Field> {
   const earliest = hasEarliest ? input.time() : 1;
   yield* counted(input, () => {
-    const later = input.length();
-    const expiresAt = later === 0 ? undefined : earliest + later - 1;
+    const delta = input.length();
+    const expiresAt = delta === 0 ? undefined : earliest + delta - 1;
     return { expiresAt, name: input.string(), value: input.string() };
   });
 }
@@ -142,30 +142,30 @@ const common: Readonly<Record<number, ValueReader>> = {
   12: packed("ZADD", ziplist, 2),
   13: packed("HSET", ziplist, 2),
   14: quicklist((input) => ziplist(input.string())),
-  15: (input) => streamIn(input, 1),
+  15: (input) => readStream(input, 1),
   16: packed("HSET", listpack, 2),
   17: packed("ZADD", listpack, 2),
   18: quicklist(listNode),
-  19: (input) => streamIn(input, 2),
+  19: (input) => readStream(input, 2),
   20: packed("SADD", listpack, 1),
-  21: (input) => streamIn(input, 3),
+  21: (input) => readStream(input, 3),
 };
 
-const own: Readonly<Record<Vendor, typeof common>> = {
+const vendorTypes: Readonly<Record<Vendor, typeof common>> = {
   Redis: {
     22: (input) => expiring(input, redisFields(input, false)),
     23: (input) => expiring(input, redisPackedFields(input, false)),
     24: (input) => expiring(input, redisFields(input, true)),
     25: (input) => expiring(input, redisPackedFields(input, true)),
-    26: (input) => streamIn(input, 4),
-    27: (input) => streamIn(input, 5),
+    26: (input) => readStream(input, 4),
+    27: (input) => readStream(input, 5),
   },
   Valkey: { 22: (input) => expiring(input, valkeyFields(input)) },
 };
 
 /** Returns undefined for an unknown type, whose value cannot be skipped either. */
 export function valueReaderOf(type: number, vendor: Vendor): ValueReader | undefined {
-  return common[type] ?? own[vendor][type];
+  return common[type] ?? vendorTypes[vendor][type];
 }
 
 /** A DUMP payload ends with the RDB version and a checksum. */

@@ -1,7 +1,7 @@
 // Builds the commands that recreate a stream. XCLAIM only accepts entries that exist, so a pending
 // entry that was trimmed or deleted is added as a placeholder, claimed, and removed again.
 
-import { type Arg, inParts, type Part } from "./key-content.js";
+import { type Arg, batchedParts, type Part } from "./key-content.js";
 
 /** An entry that was delivered to a consumer and is not acknowledged. */
 export type PendingEntry = {
@@ -68,7 +68,7 @@ export class StreamContent {
     // Newer servers limit a group's read count to the stream's count, so that is set first.
     yield setId(this.#length + placeholders);
     for (const group of this.#groups) yield* groupParts(group);
-    yield* inParts("XDEL", this.#deleted);
+    yield* batchedParts("XDEL", this.#deleted);
     if (this.#trimmed > 0) yield ["XTRIM", "MAXLEN", this.#length];
     if (placeholders > 0) yield setId(this.#length);
   }

@@ -78,10 +78,10 @@ export interface Scores extends Named<Scored> {
   set(member: string, score: number): unknown;
   /** The index of an existing member. */
   rankOf(member: string): number;
-  /** Counts the members with a lower score, or with `isOver` a lower or equal score. */
-  below(score: number, isOver: boolean): number;
+  /** Counts the members with a lower score, or with `isInclusive` a lower or equal score. */
+  below(score: number, isInclusive: boolean): number;
   /** Ranks by name, for sets whose members all have the same score. */
-  belowName(name: string, isOver: boolean): number;
+  belowName(name: string, isInclusive: boolean): number;
   /** Removes this many members starting at an index. */
   remove(index: number, count: number): void;
 }

@@ -20,16 +20,16 @@ import type { Trees } from "./paged/trees.js";
 import { SmallHash, SmallList, SmallMembers, SmallScores } from "./small-collections.js";
 
 /** How a kind of collection is read and written. */
-export type CollectionForm<Any extends Elements<unknown>, Whole extends Any> = {
+export type CollectionForm<View extends Elements<unknown>, Inline extends View> = {
   readonly kind: CollectionKind;
-  readonly empty: () => Whole;
+  readonly empty: () => Inline;
   /** @throws {DecodeError} when the value does not match its type tag */
-  readonly decode: (value: Uint8Array) => Any;
-  readonly encode: (whole: Whole) => Uint8Array;
+  readonly decode: (value: Uint8Array) => View;
+  readonly encode: (inline: Inline) => Uint8Array;
   /** @param now shard time */
-  readonly open: (trees: Trees, now: number) => Any;
+  readonly open: (trees: Trees, now: number) => View;
   /** Writes an inline collection into new trees. */
-  readonly fill: (trees: Trees, whole: Whole) => void;
+  readonly fill: (trees: Trees, inline: Inline) => void;
   /** Whether a value must stay inline although pages would be faster. */
   readonly staysInline?: (value: Uint8Array, size: number) => boolean;
   /** How many times each element is stored in the pages. */

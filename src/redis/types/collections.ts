@@ -8,15 +8,15 @@ import type { Range } from "./collection-access.js";
 import type { TreeState } from "./paged/page-tree.js";
 import type { PagedState } from "./paged/trees.js";
 import { SmallHash, SmallList, SmallMembers, SmallScores } from "./small-collections.js";
-import { WholeTrees } from "./streams/trees.js";
+import { InlineTrees } from "./streams/trees.js";
 
 /** Type names as returned by TYPE. */
 export type ValueKind = "string" | "hash" | "set" | "list" | "zset" | "stream";
 export type CollectionKind = Exclude<ValueKind, "string">;
 
-const mark = Uint8Array.of(0xff, 0x68, 0x66, 0xfe, 0x00, 0xc3, 0x28);
+const magic = Uint8Array.of(0xff, 0x68, 0x66, 0xfe, 0x00, 0xc3, 0x28);
 /** The magic prefix and the type byte. */
-export const headBytes = mark.length + 1;
+export const headBytes = magic.length + 1;
 const codes = { hash: 1, set: 2, list: 3, zset: 4, stream: 5 } as const;
 const kinds: readonly (ValueKind | undefined)[] = [
   undefined,
@@ -33,24 +33,24 @@ const expiring = 0x20;
 
 /** The kind of the value at `bytes[start, end)`. Its first bytes are enough. */
 export function kindOf(bytes: Uint8Array, start = 0, end: number = bytes.length): ValueKind {
-  if (end - start < headBytes || bytes[start] !== mark[0]) return "string";
-  for (let i = 1; i < mark.length; i++) if (bytes[start + i] !== mark[i]) return "string";
-  return kinds[(bytes[start + mark.length] ?? 0) & ~(paged | expiring)] ?? "string";
+  if (end - start < headBytes || bytes[start] !== magic[0]) return "string";
+  for (let i = 1; i < magic.length; i++) if (bytes[start + i] !== magic[i]) return "string";
+  return kinds[(bytes[start + magic.length] ?? 0) & ~(paged | expiring)] ?? "string";
 }
 
 /** Whether a collection is in pages. */
 export function isPaged(value: Uint8Array): boolean {
-  return ((value[mark.length] ?? 0) & paged) !== 0;
+  return ((value[magic.length] ?? 0) & paged) !== 0;
 }
 
 /** Whether an item expires with its last element, regardless of its key's TTL. */
 export function expiresWithElements(value: Uint8Array): boolean {
-  return kindOf(value) === "hash" && ((value[mark.length] ?? 0) & expiring) !== 0;
+  return kindOf(value) === "hash" && ((value[magic.length] ?? 0) & expiring) !== 0;
 }
 
 export function encodePaged(kind: CollectionKind, state: PagedState): Uint8Array {
   const { nextPage, trees, keyExpiresAt } = state;
-  const writer = new Writer(64).raw(mark);
+  const writer = new Writer(64).raw(magic);
   if (keyExpiresAt === undefined) writer.u8(codes[kind] | paged);
   else writer.u8(codes[kind] | paged | expiring).f64(keyExpiresAt);
   writer.varint(nextPage);
@@ -71,7 +71,7 @@ export function decodePaged(value: Uint8Array): PagedState {
 }
 
 export function encodeHash(hash: SmallHash): Uint8Array {
-  const writer = new Writer(256).raw(mark).u8(codes.hash).varint(hash.size);
+  const writer = new Writer(256).raw(magic).u8(codes.hash).varint(hash.size);
   for (const [field, value] of hash) writer.bytes(bytesOf(field)).bytes(value);
   return writer.finishPooled();
 }
@@ -87,7 +87,7 @@ export function decodeHash(value: Uint8Array): SmallHash {
 }
 
 export function encodeMembers(members: SmallMembers): Uint8Array {
-  const writer = new Writer(256).raw(mark).u8(codes.set).varint(members.size);
+  const writer = new Writer(256).raw(magic).u8(codes.set).varint(members.size);
   for (const member of members) writer.bytes(bytesOf(member));
   return writer.finishPooled();
 }
@@ -101,7 +101,7 @@ export function decodeMembers(value: Uint8Array): SmallMembers {
 }
 
 export function encodeList({ elements }: SmallList): Uint8Array {
-  const writer = new Writer(256).raw(mark).u8(codes.list).varint(elements.length);
+  const writer = new Writer(256).raw(magic).u8(codes.list).varint(elements.length);
   for (const one of elements) writer.bytes(one);
   return writer.finishPooled();
 }
@@ -113,7 +113,7 @@ export function decodeList(value: Uint8Array): SmallList {
 }
 
 export function encodeScores(scores: SmallScores): Uint8Array {
-  const writer = new Writer(256).raw(mark).u8(codes.zset).varint(scores.size);
+  const writer = new Writer(256).raw(magic).u8(codes.zset).varint(scores.size);
   for (const [member, score] of scores) writer.f64(score).bytes(bytesOf(member));
   return writer.finishPooled();
 }
@@ -129,15 +129,15 @@ export function decodeScores(value: Uint8Array): SmallScores {
   return scores;
 }
 
-export function encodeStream(trees: WholeTrees): Uint8Array {
-  const writer = new Writer(4096).raw(mark).u8(codes.stream);
+export function encodeStream(trees: InlineTrees): Uint8Array {
+  const writer = new Writer(4096).raw(magic).u8(codes.stream);
   trees.write(writer);
   return writer.finishPooled();
 }
 
 /** @throws {DecodeError} when the value does not match its type tag */
-export function decodeStream(value: Uint8Array): WholeTrees {
-  return WholeTrees.read(new Reader(value, headBytes));
+export function decodeStream(value: Uint8Array): InlineTrees {
+  return InlineTrees.read(new Reader(value, headBytes));
 }
 
 /** The indexes from `start` to `end`, inclusive; negative ones count from the end. */

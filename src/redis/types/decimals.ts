@@ -6,7 +6,7 @@ import { CommandError, textOf } from "./args.js";
 export type Decimal = bigint | "infinite";
 
 /** Decimal places: the digits displayed, and guard digits for rounding. */
-const shown = 17;
+const displayScale = 17;
 const scale = 40;
 /** The largest power of ten that Redis's numbers can represent. */
 const powerMax = 4932;
@@ -17,8 +17,8 @@ export function decimalOf(arg: Uint8Array | undefined, failure: string): Decimal
   const text = arg === undefined || arg.length > lengthMax ? "" : textOf(arg);
   if (/^[+-]?inf(?:inity)?$/i.test(text)) return "infinite";
   const parts = /^([+-]?)(\d*)(?:\.(\d*))?(?:e([+-]?\d+))?$/i.exec(text);
-  const [, sign = "", whole = "", fraction = "", power = "0"] = parts ?? [];
-  const digits = whole + fraction;
+  const [, sign = "", integer = "", fraction = "", power = "0"] = parts ?? [];
+  const digits = integer + fraction;
   if (digits === "") throw new CommandError(failure);
   const value = BigInt(digits);
   const exponent = Number(power) - fraction.length + scale;
@@ -32,10 +32,10 @@ export function decimalOf(arg: Uint8Array | undefined, failure: string): Decimal
 export function sumText(a: Decimal, b: Decimal, failure: string): string {
   if (a === "infinite" || b === "infinite") throw new CommandError(failure);
   const sum = a + b;
-  const unit = 10n ** BigInt(scale - shown);
+  const unit = 10n ** BigInt(scale - displayScale);
   const rounded = ((sum < 0n ? -sum : sum) + unit / 2n) / unit;
-  const digits = String(rounded).padStart(shown + 1, "0");
-  const fraction = digits.slice(-shown).replace(/0+$/, "");
-  const text = digits.slice(0, -shown) + (fraction === "" ? "" : `.${fraction}`);
+  const digits = String(rounded).padStart(displayScale + 1, "0");
+  const fraction = digits.slice(-displayScale).replace(/0+$/, "");
+  const text = digits.slice(0, -displayScale) + (fraction === "" ? "" : `.${fraction}`);
   return sum < 0n && rounded !== 0n ? `-${text}` : text;
 }

@@ -46,8 +46,8 @@ function interleaved(column: number, row: number): number {
 }
 
 /** Packs the even bits of a 32-bit number together. */
-function evenBits(arg: number): number {
-  let bits = arg & 0x5555_5555;
+function evenBits(word: number): number {
+  let bits = word & 0x5555_5555;
   bits = (bits | (bits >>> 1)) & 0x3333_3333;
   bits = (bits | (bits >>> 2)) & 0x0f0f_0f0f;
   bits = (bits | (bits >>> 4)) & 0x00ff_00ff;
@@ -99,7 +99,7 @@ export function distanceWithin(centre: Point, shape: Shape, point: Point): numbe
 }
 
 /** A shape's extent from its center, in degrees. */
-function reachOf({ latitude }: Point, shape: Shape): Point {
+function extentOf({ latitude }: Point, shape: Shape): Point {
   const north = ("radius" in shape ? shape.radius : shape.height / 2) / earthRadius;
   // Widens an angle by scaling its sine for the latitude; a half circle if out of range.
   const widened = (angle: number, at: number): number => {
@@ -117,14 +117,14 @@ function reachOf({ latitude }: Point, shape: Shape): Point {
 
 /** Ascending, disjoint score ranges that cover all points of a shape. */
 export function rangesAround(centre: Point, shape: Shape): ScoreRange[] {
-  const reach = reachOf(centre, shape);
+  const extent = extentOf(centre, shape);
   // Columns may lie beyond the date line. One more on each side makes up for rounding.
   const column = (sign: number): number => {
-    const degrees = centre.longitude + sign * Math.min(reach.longitude, longitudeMax);
+    const degrees = centre.longitude + sign * Math.min(extent.longitude, longitudeMax);
     return Math.floor(((degrees + longitudeMax) / (2 * longitudeMax)) * cellsPerAxis) + sign;
   };
   const row = (sign: number) =>
-    cellOf(centre.latitude + sign * (reach.latitude + 1e-6), latitudeMax);
+    cellOf(centre.latitude + sign * (extent.latitude + 1e-6), latitudeMax);
   const [west, east, south, north] = [column(-1), column(1), row(-1), row(1)];
   const span = (from: number, to: number, shift: number) => (to >> shift) - (from >> shift) + 1;
   let shift = 0;

@@ -29,7 +29,7 @@ const denseBytes = headBytes + (registerCount * 6) / 8;
 const sparseBytesMax = 3000;
 const sparseValueMax = 32;
 
-const noSketch = "WRONGTYPE Key is not a valid HyperLogLog string value.";
+const invalidSketch = "WRONGTYPE Key is not a valid HyperLogLog string value.";
 const corrupted = "INVALIDOBJ Corrupted HLL object detected";
 
 export class Sketch {
@@ -181,13 +181,13 @@ function raiseSparse(value: Uint8Array, { index, rank }: Register): Uint8Array |
     at += size;
   }
   if (first !== registerCount || at !== value.length) return undefined;
-  const present = rankOf(value[start]);
-  if (rank <= present) return value;
+  const current = rankOf(value[start]);
+  if (rank <= current) return value;
   const [left, right] = [rankOf(previous), rankOf(value[end])];
   const merges = (before === 0 && left === rank) || (after === 0 && right === rank);
-  const codes = [...runOf(present, before), ...runOf(rank, 1), ...runOf(present, after)];
+  const codes = [...runOf(current, before), ...runOf(rank, 1), ...runOf(current, after)];
   const isFull = rank > sparseValueMax || value.length + codes.length > sparseBytesMax;
-  if (merges || isFull || (present > 0 && right === present)) return undefined;
+  if (merges || isFull || (current > 0 && right === current)) return undefined;
   return spliced(value, start, end, codes);
 }
 
@@ -225,7 +225,7 @@ function checkHead(value: Uint8Array): void {
   const encoding = value[encodingAt];
   const fits = encoding === dense ? value.length === denseBytes : encoding === sparse;
   if (fits && value.length >= headBytes && magic.every((byte, at) => value[at] === byte)) return;
-  throw new CommandError(noSketch);
+  throw new CommandError(invalidSketch);
 }
 
 /** The low bits of the hash choose the register; the rank counts the zeros above them, plus one. */

@@ -38,7 +38,7 @@ import { Packed } from "./packed-collections.js";
 import { ExpiringHash } from "./paged/expiring-hash.js";
 import { firstState, Trees } from "./paged/trees.js";
 import type { SmallHash } from "./small-collections.js";
-import { type StreamTrees, streamTrees, WholeTrees } from "./streams/trees.js";
+import { InlineTrees, type StreamTrees, streamTrees } from "./streams/trees.js";
 import { Work } from "./work.js";
 
 /** Larger collections are paged: decoding this many bytes costs as much as updating a few pages. */
@@ -251,7 +251,7 @@ export class Items {
       throw unsupported("ERR hash field expiry is unavailable until all nodes run this release");
     }
     const trees = this.#newTrees();
-    hashForm.fill(trees, wholeOf<SmallHash>(hash));
+    hashForm.fill(trees, decodedFormOf<SmallHash>(hash));
     return new ExpiringHash(trees, this.now);
   }
 
@@ -311,10 +311,10 @@ export class Items {
     return new Trees(this.#items.newPages(), this.work, firstState(this.random));
   }
 
-  #open<Any extends Elements<unknown>, Whole extends Any>(
+  #open<View extends Elements<unknown>, Inline extends View>(
     key: Uint8Array,
-    form: CollectionForm<Any, Whole>,
-  ): Any {
+    form: CollectionForm<View, Inline>,
+  ): View {
     const value = this.#valueOf(key, form.kind);
     if (value === undefined) return form.empty();
     return isPaged(value)
@@ -332,7 +332,7 @@ export class Items {
   /** An empty stream is not deleted, since it retains its last id. */
   putStreamTrees(key: Uint8Array, given: StreamTrees): void {
     let trees = given;
-    if (trees instanceof WholeTrees) {
+    if (trees instanceof InlineTrees) {
       if (!this.#items.hasPages) {
         this.put(key, encodeStream(trees), "keep");
         return;
@@ -367,9 +367,9 @@ export class Items {
   #putExpiring(key: Uint8Array, hash: ExpiringHash, ownExpiry?: number): void {
     hash.removeDue();
     const { trees, lastDeadline } = hash;
-    const present = this.#items.get(key);
-    const expiresAt = ownExpiry ?? (present === undefined ? 0 : keyExpiryOf(present));
-    const didExpire = present !== undefined && expiresWithElements(present.value);
+    const current = this.#items.get(key);
+    const expiresAt = ownExpiry ?? (current === undefined ? 0 : keyExpiryOf(current));
+    const didExpire = current !== undefined && expiresWithElements(current.value);
     const keyExpiresAt = lastDeadline === undefined ? undefined : expiresAt;
     const value = encodePaged("hash", { ...trees.state, keyExpiresAt });
     this.#record(key);
@@ -403,10 +403,10 @@ export class Items {
     this.#items.set(key, value, { ttl: "keep", tags: [], pages: trees.pages });
   }
 
-  #store<Any extends Elements<unknown>, Whole extends Any>(
+  #store<View extends Elements<unknown>, Inline extends View>(
     key: Uint8Array,
-    collection: Any,
-    form: CollectionForm<Any, Whole>,
+    collection: View,
+    form: CollectionForm<View, Inline>,
   ): void {
     if (collection.size === 0) {
       this.remove(key);
@@ -417,7 +417,7 @@ export class Items {
       return;
     }
     const isPacked = collection instanceof Packed && collection.decoded === undefined;
-    const value = isPacked ? collection.bytes : form.encode(wholeOf(collection));
+    const value = isPacked ? collection.bytes : form.encode(decodedFormOf(collection));
     const isSmall =
       value.length <= inlineBytesMax ||
       (this.#fitsInline(key, value) && form.staysInline?.(value, collection.size) === true) ||
@@ -428,7 +428,7 @@ export class Items {
       return;
     }
     const trees = this.#newTrees();
-    form.fill(trees, wholeOf(collection));
+    form.fill(trees, decodedFormOf(collection));
     this.putTrees(key, form.kind, trees);
   }
 
@@ -440,22 +440,22 @@ export class Items {
 
   /** Renames an item, along with its pages. */
   rename(from: Uint8Array, to: Uint8Array): void {
-    const { item, how } = this.#copied(from);
+    const { item, write } = this.#copied(from);
     if (item === undefined) return;
     const { value } = item;
     const pages = this.#items.pages(from);
     this.remove(from);
     this.#record(to);
-    this.#items.set(to, value, { ...how, pages });
+    this.#items.set(to, value, { ...write, pages });
   }
 
   /** @throws {CacheError} when it is too large to be copied at once */
   copy(from: Uint8Array, to: Uint8Array): void {
-    const { item, how } = this.#copied(from);
+    const { item, write } = this.#copied(from);
     if (item === undefined) return;
     const kind = kindOf(item.value);
     if (kind === "string" || !isPaged(item.value)) {
-      this.put(to, item.value, how.ttl, how.tags);
+      this.put(to, item.value, write.ttl, write.tags);
       return;
     }
     const old = this.trees(from, kind);
@@ -467,15 +467,15 @@ export class Items {
     }
     const value = encodePaged(kind, { ...decodePaged(item.value), ...trees.state });
     this.#record(to);
-    this.#items.set(to, value, { ...how, pages: trees.pages });
+    this.#items.set(to, value, { ...write, pages: trees.pages });
   }
 
-  #copied(from: Uint8Array): { readonly item: StepItem | undefined; readonly how: StepWrite } {
+  #copied(from: Uint8Array): { readonly item: StepItem | undefined; readonly write: StepWrite } {
     const item = this.#items.get(from);
     const ms = this.#msUntil(item?.expiresAt ?? 0);
     // ⚑ tags-follow-value
     const tags = item?.tags ?? [];
-    return { item, how: { ttl: Number.isFinite(ms) ? boundedTtl(ms) : "none", tags } };
+    return { item, write: { ttl: Number.isFinite(ms) ? boundedTtl(ms) : "none", tags } };
   }
 
   /** Returns whether the key existed. */
@@ -543,8 +543,8 @@ export class Items {
 }
 
 /** The decoded form of a collection that is not in pages. */
-function wholeOf<Whole>(collection: Elements<unknown>): Whole {
-  return (collection instanceof Packed ? collection.whole() : collection) as Whole;
+function decodedFormOf<Inline>(collection: Elements<unknown>): Inline {
+  return (collection instanceof Packed ? collection.decode() : collection) as Inline;
 }
 
 /** The shard time at which a key expires; 0 means never. */

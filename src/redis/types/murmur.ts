@@ -34,9 +34,10 @@ export function murmur64(bytes: Uint8Array, seed: number): Uint64 {
 
 /** Reads a little-endian 32-bit word, padded with zeros past the end. */
 function wordAt(bytes: Uint8Array, at: number): number {
-  let arg = 0;
-  for (let i = Math.min(at + 4, bytes.length) - 1; i >= at; i--) arg = (arg << 8) | (bytes[i] ?? 0);
-  return arg;
+  let word = 0;
+  for (let i = Math.min(at + 4, bytes.length) - 1; i >= at; i--)
+    word = (word << 8) | (bytes[i] ?? 0);
+  return word;
 }
 
 /** x ^= x >>> 47 */

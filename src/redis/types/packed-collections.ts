@@ -26,28 +26,28 @@ const scoreBytes = 8;
 const scoreView = new DataView(new ArrayBuffer(scoreBytes));
 
 /** An element is an optional score, a name and an optional value. Strings are length-prefixed. */
-type Layout<Whole> = {
+type Layout<Decoded> = {
   readonly hasScore: boolean;
   readonly hasValue: boolean;
-  readonly decode: (value: Uint8Array) => Whole;
+  readonly decode: (value: Uint8Array) => Decoded;
 };
 
-export class Packed<Whole extends Elements<unknown>> {
+export class Packed<Decoded extends Elements<unknown>> {
   /** The stored encoding; outdated once there is a decoded form. It is replaced, never modified. */
   bytes: Uint8Array;
-  decoded: Whole | undefined = undefined;
+  decoded: Decoded | undefined = undefined;
   /** The offsets of the element that was visited last. */
   protected nameAt = 0;
   protected nameEnd = 0;
   protected valueAt = 0;
   protected end = 0;
   protected firstAt: number;
-  readonly #layout: Layout<Whole>;
+  readonly #layout: Layout<Decoded>;
   #count: number;
   #searches = 0;
 
   /** @throws {DecodeError} when the value is malformed: SET can store any bytes */
-  constructor(bytes: Uint8Array, layout: Layout<Whole>) {
+  constructor(bytes: Uint8Array, layout: Layout<Decoded>) {
     this.bytes = bytes;
     this.#layout = layout;
     this.#count = varintAt(bytes, headBytes);
@@ -62,14 +62,14 @@ export class Packed<Whole extends Elements<unknown>> {
     return this.decoded?.size ?? this.#count;
   }
 
-  whole(): Whole {
+  decode(): Decoded {
     this.decoded ??= this.#layout.decode(this.bytes);
     return this.decoded;
   }
 
   /** The decoded form, if the next search should use it. */
-  protected forSearch(): Whole | undefined {
-    return ++this.#searches > searchesMax ? this.whole() : this.decoded;
+  protected forSearch(): Decoded | undefined {
+    return ++this.#searches > searchesMax ? this.decode() : this.decoded;
   }
 
   /** Reads the offsets of the element at `at`, and returns its end. */
@@ -118,14 +118,14 @@ export class Packed<Whole extends Elements<unknown>> {
   }
 }
 
-class PackedNames<Whole extends Named<unknown>> extends Packed<Whole> {
+class PackedNames<Decoded extends Named<unknown>> extends Packed<Decoded> {
   has(name: string): boolean {
     return this.forSearch()?.has(name) ?? this.find(name) >= 0;
   }
 
   delete(name: string): boolean {
-    const whole = this.forSearch();
-    if (whole !== undefined) return whole.delete(name);
+    const decoded = this.forSearch();
+    if (decoded !== undefined) return decoded.delete(name);
     const at = this.find(name);
     if (at >= 0) this.splice(at, this.end, 0, -1);
     return at >= 0;
@@ -174,14 +174,14 @@ export class PackedHash extends PackedNames<SmallHash> implements Hash {
   }
 
   get(field: string): Uint8Array | undefined {
-    const whole = this.forSearch();
-    if (whole !== undefined) return whole.get(field);
+    const decoded = this.forSearch();
+    if (decoded !== undefined) return decoded.get(field);
     return this.find(field) < 0 ? undefined : this.bytes.subarray(this.valueAt, this.end);
   }
 
   set(field: string, value: Uint8Array): void {
-    const whole = this.forSearch();
-    if (whole !== undefined) whole.set(field, value);
+    const decoded = this.forSearch();
+    if (decoded !== undefined) decoded.set(field, value);
     else {
       this.put(field, 0, varintBytes(value.length) + value.length);
       copyBytes(this.bytes, putVarint(this.bytes, this.nameEnd, value.length), value);
@@ -225,8 +225,8 @@ export class PackedMembers extends PackedNames<SmallMembers> implements Members 
   }
 
   add(member: string): void {
-    const whole = this.forSearch();
-    if (whole !== undefined) whole.add(member);
+    const decoded = this.forSearch();
+    if (decoded !== undefined) decoded.add(member);
     else this.put(member, 0, 0);
   }
 
@@ -245,15 +245,15 @@ export class PackedScores extends PackedNames<SmallScores> implements Scores {
   }
 
   get(member: string): number | undefined {
-    const whole = this.forSearch();
-    if (whole !== undefined) return whole.get(member);
+    const decoded = this.forSearch();
+    if (decoded !== undefined) return decoded.get(member);
     const at = this.find(member);
     return at < 0 ? undefined : this.#scoreAt(at);
   }
 
   set(member: string, value: number): void {
-    const whole = this.forSearch();
-    if (whole !== undefined) whole.set(member, value);
+    const decoded = this.forSearch();
+    if (decoded !== undefined) decoded.set(member, value);
     else {
       const at = this.put(member, scoreBytes, 0);
       scoreView.setFloat64(0, value, true);
@@ -261,34 +261,34 @@ export class PackedScores extends PackedNames<SmallScores> implements Scores {
     }
   }
 
-  below(bound: number, isOver: boolean): number {
-    const whole = this.forSearch();
-    if (whole !== undefined) return whole.below(bound, isOver);
+  below(bound: number, isInclusive: boolean): number {
+    const decoded = this.forSearch();
+    if (decoded !== undefined) return decoded.below(bound, isInclusive);
     let count = 0;
     for (let at = this.firstAt; at < this.bytes.length; at = this.visit(at)) {
       const one = this.#scoreAt(at);
-      if (one < bound || (isOver && one === bound)) count++;
+      if (one < bound || (isInclusive && one === bound)) count++;
     }
     return count;
   }
 
   from(index: number, count: number): Iterable<Scored> {
-    const whole = this.forSearch();
-    if (whole !== undefined) return whole.from(index, count);
+    const decoded = this.forSearch();
+    if (decoded !== undefined) return decoded.from(index, count);
     return this.#ranked(index, count).map((at) => [this.#nameAt(at), this.#scoreAt(at)]);
   }
 
   rankOf(member: string): number {
-    return this.whole().rankOf(member);
+    return this.decode().rankOf(member);
   }
 
-  belowName(name: string, isOver: boolean): number {
-    return this.whole().belowName(name, isOver);
+  belowName(name: string, isInclusive: boolean): number {
+    return this.decode().belowName(name, isInclusive);
   }
 
   remove(index: number, count: number): void {
-    const whole = count > searchesMax ? this.whole() : this.forSearch();
-    if (whole !== undefined) whole.remove(index, count);
+    const decoded = count > searchesMax ? this.decode() : this.forSearch();
+    if (decoded !== undefined) decoded.remove(index, count);
     else for (const [member] of this.from(index, count)) this.delete(member);
   }
 

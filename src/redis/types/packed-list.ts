@@ -16,8 +16,8 @@ export class PackedList extends Packed<SmallList> implements List {
   }
 
   from(index: number, count: number): Uint8Array[] {
-    const whole = this.forSearch();
-    if (whole !== undefined) return whole.elements.slice(index, index + count);
+    const decoded = this.forSearch();
+    if (decoded !== undefined) return decoded.elements.slice(index, index + count);
     const { buffer, byteOffset } = this.bytes;
     const element = (): Uint8Array =>
       new Uint8Array(buffer, byteOffset + this.nameAt, this.nameEnd - this.nameAt);
@@ -52,9 +52,9 @@ export class PackedList extends Packed<SmallList> implements List {
   }
 
   remove(index: number, count: number): void {
-    const whole = this.forSearch();
+    const decoded = this.forSearch();
     const removed = Math.min(count, this.size - index);
-    if (whole !== undefined) whole.remove(index, count);
+    if (decoded !== undefined) decoded.remove(index, count);
     else if (removed > 0) this.#replace(index, removed, []);
   }
 

@@ -36,16 +36,16 @@ export function sample<E>(
   { work, random }: { readonly work: Work; readonly random: Random },
 ): E[] {
   if (count <= countMin) throw new CommandError("ERR value is out of range");
-  const instead = "use a smaller count";
+  const hint = "use a smaller count";
   const wanted = count < 0 && elements.size > 0 ? -count : Math.min(Math.abs(count), elements.size);
   if (wanted === 0) return [];
-  work.spend(wanted, instead);
+  work.spend(wanted, hint);
   const length = lengthOf(elements);
   const all = wanted > 1 && length <= smallMax ? [...elements.from(0, length)] : undefined;
   const chosen: E[] = [];
   for (const index of (count < 0 ? repeating : shuffled)(all?.length ?? length, random)) {
     const [element] = all === undefined ? elements.from(index, 1) : [all[index]];
-    if (element === undefined) work.spend(1, instead);
+    if (element === undefined) work.spend(1, hint);
     else if (chosen.push(element) === wanted) break;
   }
   // The reply copies an element each time that it was chosen.

@@ -66,18 +66,18 @@ function rankBoundsOf(
     return (scores) => [scores.below(min.value, min.isOpen), scores.below(max.value, !max.isOpen)];
   }
   const [min, max] = [nameBound(minimum), nameBound(maximum)];
-  const border = (scores: Scores, bound: ReturnType<typeof nameBound>, isOver: boolean) => {
+  const rankOf = (scores: Scores, bound: ReturnType<typeof nameBound>, isMin: boolean) => {
     if (typeof bound === "string") return bound === "-" ? 0 : scores.size;
-    return scores.belowName(bound.value, bound.isOpen === isOver);
+    return scores.belowName(bound.value, bound.isOpen === isMin);
   };
-  return (scores) => [border(scores, min, true), border(scores, max, false)];
+  return (scores) => [rankOf(scores, min, true), rankOf(scores, max, false)];
 }
 
 /**
  * Returns a function that resolves the range in a sorted set.
  * @throws {CommandError} at once, when the bounds are malformed
  */
-export function partOf({
+export function rangeResolver({
   by,
   isReverse,
   from,
@@ -91,9 +91,9 @@ export function partOf({
       return { index: isReverse ? size - index - count : index, count };
     };
   }
-  const borders = isReverse ? rankBoundsOf(by, to, from) : rankBoundsOf(by, from, to);
+  const bounds = isReverse ? rankBoundsOf(by, to, from) : rankBoundsOf(by, from, to);
   return (scores) => {
-    const [first, last] = borders(scores);
+    const [first, last] = bounds(scores);
     const length = Math.max(0, last - first);
     if (limit === undefined) return { index: first, count: length };
     const { offset, count: max } = limit;

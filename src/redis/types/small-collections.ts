@@ -15,11 +15,11 @@ import type {
 } from "./collection-access.js";
 
 /** All elements are returned at once, regardless of the requested count. */
-function whole({ size }: Elements<unknown>): ScanPart {
+function singlePart({ size }: Elements<unknown>): ScanPart {
   return { index: 0, count: size, next: 0 };
 }
 
-function* some<E>(all: Iterable<E>, index: number, count: number): Generator<E> {
+function* sliceOf<E>(all: Iterable<E>, index: number, count: number): Generator<E> {
   let at = 0;
   for (const one of all) {
     if (at >= index + count) return;
@@ -34,22 +34,22 @@ export class SmallHash extends Map<string, Uint8Array> implements Hash {
   }
 
   from(index: number, count: number): Iterable<Field> {
-    return Array.from(some(this, index, count), ([name, value]) => [bytesOf(name), value]);
+    return Array.from(sliceOf(this, index, count), ([name, value]) => [bytesOf(name), value]);
   }
 
   part(): ScanPart {
-    return whole(this);
+    return singlePart(this);
   }
 }
 
 /** Members in the order in which they were added. */
 export class SmallMembers extends Set<string> implements Members {
   from(index: number, count: number): Iterable<string> {
-    return some(this, index, count);
+    return sliceOf(this, index, count);
   }
 
   part(): ScanPart {
-    return whole(this);
+    return singlePart(this);
   }
 }
 
@@ -128,12 +128,12 @@ export class SmallScores extends Map<string, number> implements Scores {
     return this.#inOrder().findIndex(([one]) => one === member);
   }
 
-  below(score: number, isOver: boolean): number {
-    return this.#before(([, one]) => one < score || (isOver && one === score));
+  below(score: number, isInclusive: boolean): number {
+    return this.#before(([, one]) => one < score || (isInclusive && one === score));
   }
 
-  belowName(name: string, isOver: boolean): number {
-    return this.#before(([one]) => one < name || (isOver && one === name));
+  belowName(name: string, isInclusive: boolean): number {
+    return this.#before(([one]) => one < name || (isInclusive && one === name));
   }
 
   remove(index: number, count: number): void {
@@ -141,7 +141,7 @@ export class SmallScores extends Map<string, number> implements Scores {
   }
 
   part(): ScanPart {
-    return whole(this);
+    return singlePart(this);
   }
 
   #before(isBefore: (entry: Scored) => boolean): number {

@@ -3,7 +3,7 @@
 
 import { CacheError } from "../../model/cache-error.js";
 import { exceedsSlice } from "../../model/long-steps/signals.js";
-import { askForLess } from "../../resp/reply-writer.js";
+import { smallerReadHint } from "../../resp/reply-writer.js";
 import { type Elements, lengthOf } from "./collection-access.js";
 
 /** Each command's free element allowance, since small commands cost no more than their requests. */
@@ -73,7 +73,7 @@ export class Work {
     this.chargeBytes(bytes);
     if (this.#bytes <= bytesMax) return;
     const text = `ERR the operation reads more than ${bytesMax} bytes, and has had no effect`;
-    throw new CacheError("ITEM_TOO_LARGE", `${text}: ${askForLess}`);
+    throw new CacheError("ITEM_TOO_LARGE", `${text}: ${smallerReadHint}`);
   }
 
   /** All elements of a collection; see {@link spend}. */

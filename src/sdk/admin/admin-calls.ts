@@ -113,8 +113,8 @@ export class AdminCalls {
     const { address: first, basisIndex } = await this.#basis(options);
     const identified = { ...request, requestId, basisIndex };
     const silent = () => this.#unresponsiveAddresses(options);
-    const how = { options, tryMs: changeTryMs, first, silent };
-    return this.repeat(how, async (address, timeoutMs) => {
+    const retry = { options, tryMs: changeTryMs, first, silent };
+    return this.repeat(retry, async (address, timeoutMs) => {
       const target = { pool, address, timeoutMs, signal: options.signal };
       return changeViewOf(await callUnary(method, identified, target));
     });
@@ -170,7 +170,7 @@ export class AdminCalls {
 
   /** Tries the nodes in turn until success, a permanent error, or the deadline. */
   async repeat<Result>(
-    how: {
+    retry: {
       readonly options: AdminOptions;
       readonly tryMs: number;
       /** The node to begin with. Default: any. */
@@ -181,31 +181,31 @@ export class AdminCalls {
     attemptAt: (address: string, timeoutMs: number) => Promise<Result>,
   ): Promise<Result> {
     const { router, now, sleep, settings, backoff } = this.#parts;
-    const { options, tryMs } = how;
+    const { options, tryMs } = retry;
     const deadline = now() + checkedTimeout(options, settings);
     let silent = new Set<string>();
     const tried = new Set<string>();
     let uncertain = false;
-    let refusal: CacheError | undefined;
+    let rejection: CacheError | undefined;
     for (let attempt = 1; ; attempt++) {
-      const isFirst = attempt === 1 && how.first !== undefined;
-      const address = isFirst ? how.first : router.any(new Set([...silent, ...tried]), now());
+      const isFirst = attempt === 1 && retry.first !== undefined;
+      const address = isFirst ? retry.first : router.any(new Set([...silent, ...tried]), now());
       try {
         return await attemptAt(address, Math.min(tryMs, deadline - now()));
       } catch (error) {
         if (!(error instanceof CacheError)) throw error;
         if (error.outcome === "indeterminate") uncertain = true;
-        const answered = failureOf(error)?.kind === "answered";
-        if (answered && error.outcome === "refused") refusal = error;
-        if (!answered) silent.clear();
+        const hasResponded = failureOf(error)?.kind === "answered";
+        if (hasResponded && error.outcome === "refused") rejection = error;
+        if (!hasResponded) silent.clear();
         const lastStart = deadline - tryMsMin;
         const { attemptsMax } = settings;
         const input = { attempt, attemptsMax, now: now(), deadline: lastStart };
         const shouldRetry = isRetryable(error) && !options.signal?.aborted;
         const delay = shouldRetry ? nextDelay(input, backoff) : undefined;
         if (delay === undefined)
-          throw finalError(shouldRetry ? (refusal ?? error) : error, uncertain);
-        if (attempt === 1 && answered && how.silent) silent = new Set(await how.silent());
+          throw finalError(shouldRetry ? (rejection ?? error) : error, uncertain);
+        if (attempt === 1 && hasResponded && retry.silent) silent = new Set(await retry.silent());
         const others = router.addresses.filter((one) => !silent.has(one));
         if (tried.size >= others.length - 1) tried.clear();
         if (failureOf(error) !== undefined && others.length > 1) tried.add(address);

@@ -19,14 +19,14 @@ export class BufferedCall implements RawCall {
   #queued: ((call: RawCall) => void)[] = [];
   #listener: Listener | undefined;
   #headers: Metadata | undefined;
-  #isOver = false;
+  #isClosed = false;
   readonly #timer: NodeJS.Timeout | undefined;
 
   constructor(deadline: Deadline) {
     const ms = Number(deadline) - Date.now();
-    const late = (): void =>
+    const onTimeout = (): void =>
       this.fail(unsentCloseStatus("no connection", status.DEADLINE_EXCEEDED));
-    if (ms <= timerMsMax) this.#timer = setTimeout(late, ms);
+    if (ms <= timerMsMax) this.#timer = setTimeout(onTimeout, ms);
   }
 
   /**
@@ -34,7 +34,7 @@ export class BufferedCall implements RawCall {
    * @param headers added to the caller's own
    */
   release(open: () => RawCall, headers: Readonly<Record<string, string>> = {}): void {
-    if (this.#isOver) return;
+    if (this.#isClosed) return;
     for (const [name, value] of Object.entries(headers)) this.#headers?.set(name, value);
     const call = open();
     clearTimeout(this.#timer);
@@ -43,8 +43,8 @@ export class BufferedCall implements RawCall {
   }
 
   fail(closeStatus: CloseStatus): void {
-    if (this.#isOver) return;
-    this.#isOver = true;
+    if (this.#isClosed) return;
+    this.#isClosed = true;
     this.#queued = [];
     clearTimeout(this.#timer);
     process.nextTick(() => this.#listener?.onReceiveStatus(statusOf(closeStatus)));
@@ -61,8 +61,8 @@ export class BufferedCall implements RawCall {
     this.#runOrQueue((call) => call.start(metadata, listener));
   }
 
-  sendMessageWithContext(...given: Parameters<RawCall["sendMessageWithContext"]>): void {
-    this.#runOrQueue((call) => call.sendMessageWithContext(...given));
+  sendMessageWithContext(...args: Parameters<RawCall["sendMessageWithContext"]>): void {
+    this.#runOrQueue((call) => call.sendMessageWithContext(...args));
   }
 
   startRead(): void {
@@ -73,8 +73,8 @@ export class BufferedCall implements RawCall {
     this.#runOrQueue((call) => call.halfClose());
   }
 
-  setCredentials(...given: Parameters<RawCall["setCredentials"]>): void {
-    this.#runOrQueue((call) => call.setCredentials(...given));
+  setCredentials(...args: Parameters<RawCall["setCredentials"]>): void {
+    this.#runOrQueue((call) => call.setCredentials(...args));
   }
 
   getPeer(): string {
@@ -91,7 +91,7 @@ export class BufferedCall implements RawCall {
 
   #runOrQueue(step: (call: RawCall) => void): void {
     if (this.#call !== undefined) step(this.#call);
-    else if (!this.#isOver) this.#queued.push(step);
+    else if (!this.#isClosed) this.#queued.push(step);
   }
 }
 
@@ -101,7 +101,7 @@ export class BufferedStream implements FrameStream {
   #listener: FrameListener | undefined;
   /** The writer is responsible for bounding its unsent data. */
   #queued: ((stream: FrameStream) => void)[] = [];
-  #isOver = false;
+  #isClosed = false;
 
   constructor(onClosed: () => void) {
     this.#onClosed = onClosed;
@@ -113,7 +113,7 @@ export class BufferedStream implements FrameStream {
 
   /** Opens the real stream, unless this one has ended meanwhile. */
   release(open: () => FrameStream): void {
-    if (this.#isOver) return;
+    if (this.#isClosed) return;
     const stream = open();
     this.#stream = stream;
     stream.listen({
@@ -131,9 +131,9 @@ export class BufferedStream implements FrameStream {
     this.#listener = listener;
   }
 
-  write(frame: Buffer, taken: () => void): void {
-    if (this.#stream !== undefined) this.#stream.write(frame, taken);
-    else this.#runOrQueue((stream) => stream.write(frame, taken));
+  write(frame: Buffer, onWritten: () => void): void {
+    if (this.#stream !== undefined) this.#stream.write(frame, onWritten);
+    else this.#runOrQueue((stream) => stream.write(frame, onWritten));
   }
 
   pause(): void {
@@ -149,18 +149,18 @@ export class BufferedStream implements FrameStream {
     else {
       const closeStatus = unsentCloseStatus("the stream was closed");
       process.nextTick(() => this.#closed(closeStatus));
-      this.#isOver = true;
+      this.#isClosed = true;
     }
   }
 
   #runOrQueue(step: (stream: FrameStream) => void): void {
     if (this.#stream !== undefined) step(this.#stream);
-    else if (!this.#isOver) this.#queued.push(step);
+    else if (!this.#isClosed) this.#queued.push(step);
   }
 
   #closed(closeStatus: CloseStatus): void {
     const listener = this.#listener;
-    this.#isOver = true;
+    this.#isClosed = true;
     this.#listener = undefined;
     this.#queued = [];
     this.#onClosed();

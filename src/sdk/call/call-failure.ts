@@ -73,58 +73,62 @@ export function errorOfCall(error: ServiceError, address: string): CacheError {
 
 /** The error for requests still pending when a stream or call closed. */
 export function errorOfCloseStatus(closeStatus: CloseStatus, address: string): CacheError {
-  const described = decodeError(closeStatus.error);
-  if (described !== undefined) return described;
+  const nodeError = decodeError(closeStatus.error);
+  if (nodeError !== undefined) return nodeError;
   const text = closeStatus.details;
   if (text.startsWith(unsentPrefix) && closeStatus.code === status.UNAVAILABLE) {
     const reason = text.slice(unsentPrefix.length);
-    return plain("NO_PRIMARY", "unreachable", `${address} cannot be reached: ${reason}`);
+    return callError("NO_PRIMARY", "unreachable", `${address} cannot be reached: ${reason}`);
   }
   switch (closeStatus.code) {
     case status.OK:
       return lostError(address, "closed by the node");
     case status.UNAVAILABLE:
       return closeStatus.isUnsent === true || neverSent(text)
-        ? plain("NO_PRIMARY", "unreachable", `${address} cannot be reached: ${dialFailure(text)}`)
-        : plain("INDETERMINATE", "dropped", `connection to ${address} was lost: ${text}`);
+        ? callError(
+            "NO_PRIMARY",
+            "unreachable",
+            `${address} cannot be reached: ${dialFailure(text)}`,
+          )
+        : callError("INDETERMINATE", "dropped", `connection to ${address} was lost: ${text}`);
     case status.DEADLINE_EXCEEDED:
       return text.includes("Waiting for LB pick") || text.startsWith(unsentPrefix)
-        ? plain("DEADLINE_EXCEEDED", "silent", `timed out connecting to ${address}`)
-        : plain("INDETERMINATE", "silent", `${address} did not respond in time`);
+        ? callError("DEADLINE_EXCEEDED", "silent", `timed out connecting to ${address}`)
+        : callError("INDETERMINATE", "silent", `${address} did not respond in time`);
     case status.RESOURCE_EXHAUSTED:
       return /larger than max/.test(text)
-        ? plain("ITEM_TOO_LARGE", "answered", text)
-        : plain("OVERLOADED", "answered", text);
+        ? callError("ITEM_TOO_LARGE", "answered", text)
+        : callError("OVERLOADED", "answered", text);
     case status.INVALID_ARGUMENT:
-      return plain("INVALID_ARGUMENT", "answered", text);
+      return callError("INVALID_ARGUMENT", "answered", text);
     case status.NOT_FOUND:
-      return plain("NOT_FOUND", "answered", text);
+      return callError("NOT_FOUND", "answered", text);
     case status.UNIMPLEMENTED:
-      return plain("UNIMPLEMENTED", "answered", text);
+      return callError("UNIMPLEMENTED", "answered", text);
     default:
-      return plain("INDETERMINATE", "dropped", `call to ${address} failed: ${text}`);
+      return callError("INDETERMINATE", "dropped", `call to ${address} failed: ${text}`);
   }
 }
 
 /** The connection was lost after the request was sent. */
 export function lostError(address: string, reason: string): CacheError {
-  return plain("INDETERMINATE", "dropped", `connection to ${address} was lost: ${reason}`);
+  return callError("INDETERMINATE", "dropped", `connection to ${address} was lost: ${reason}`);
 }
 
 /** The request was never sent. */
 export function unsentError(address: string, reason: string): CacheError {
-  return plain("NO_PRIMARY", "unreachable", `request not sent to ${address}: ${reason}`);
+  return callError("NO_PRIMARY", "unreachable", `request not sent to ${address}: ${reason}`);
 }
 
 /** The error for operations that fail fast while no node responds. */
 export function outageError(): CacheError {
   const text = "no node responds; requests fail fast until the client reconnects automatically";
-  return plain("NO_PRIMARY", "unreachable", text);
+  return callError("NO_PRIMARY", "unreachable", text);
 }
 
 /** The deadline passed before the request could be sent. */
 export function lateError(address: string): CacheError {
-  return plain(
+  return callError(
     "DEADLINE_EXCEEDED",
     "silent",
     `timed out before the request could be sent to ${address}`,
@@ -132,7 +136,7 @@ export function lateError(address: string): CacheError {
 }
 
 export function noResponseError(message: string): CacheError {
-  return plain("INDETERMINATE", "silent", message);
+  return callError("INDETERMINATE", "silent", message);
 }
 
 /** The caller aborted a running operation. */
@@ -179,7 +183,7 @@ function neverSent(text: string): boolean {
   return neverSentTexts.some((start) => text.startsWith(start));
 }
 
-function plain(
+function callError(
   code:
     | "NO_PRIMARY"
     | "INDETERMINATE"

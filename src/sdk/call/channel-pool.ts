@@ -280,19 +280,19 @@ export class ChannelPool {
       if (this.#links.get(link.address) !== link) return;
       const state = channel.getConnectivityState(false);
       if (state === connectivityState.READY) link.failures = 0;
-      else if (state === connectivityState.CONNECTING) this.#limit(link);
+      else if (state === connectivityState.CONNECTING) this.#limitConnectTime(link);
       else this.#onDisconnected(link, state);
       this.#watch(link);
     });
   }
 
-  #limit(link: Link): void {
-    const late = (): void => {
+  #limitConnectTime(link: Link): void {
+    const onTimeout = (): void => {
       if (this.#links.get(link.address) !== link) return;
       const state = link.client.getChannel().getConnectivityState(false);
       if (state === connectivityState.CONNECTING) this.#onDisconnected(link, state);
     };
-    setTimeout(late, connectMsMax).unref();
+    setTimeout(onTimeout, connectMsMax).unref();
   }
 
   /** Reconnects to a cluster member after the backoff, even if no request needs it. */

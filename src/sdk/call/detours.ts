@@ -36,10 +36,10 @@ export class Detours {
 
   /**
    * Any detour node, for requests to several shards.
-   * @param leads whether a node is still a primary; detours around dead nodes are ignored
+   * @param isPrimary whether a node is still a primary; detours around dead nodes are ignored
    */
-  toAny(leads: (address: string) => boolean): string | undefined {
-    for (const primary of this.#detours.keys()) if (leads(primary)) return this.to(primary);
+  toAny(isPrimary: (address: string) => boolean): string | undefined {
+    for (const primary of this.#detours.keys()) if (isPrimary(primary)) return this.to(primary);
     return undefined;
   }
 
@@ -59,8 +59,8 @@ export class Detours {
     const { now, answers } = this.#parts;
     if (now() - detour.requestedAt < probeIntervalMs) return;
     detour.requestedAt = now();
-    void answers(primary).then((isBack) => {
-      if (isBack && this.#detours.get(primary) === detour) this.#detours.delete(primary);
+    void answers(primary).then((isReachable) => {
+      if (isReachable && this.#detours.get(primary) === detour) this.#detours.delete(primary);
     });
   }
 }

@@ -30,13 +30,13 @@ export function queryPeers<Reply>(
     // Cancels the other requests after a successful response.
     const others = new AbortController();
     const { signal } = others;
-    const either = options.signal ? AbortSignal.any([signal, options.signal]) : signal;
+    const combined = options.signal ? AbortSignal.any([signal, options.signal]) : signal;
     const failures: unknown[] = [];
-    let open = 0;
-    let over = false;
+    let pending = 0;
+    let isDone = false;
     let timer: NodeJS.Timeout | undefined;
     const finish = (end: () => void) => {
-      over = true;
+      isDone = true;
       clearTimeout(timer);
       end();
       others.abort();
@@ -44,17 +44,17 @@ export function queryPeers<Reply>(
     const next = () => {
       clearTimeout(timer);
       const address = waiting.shift();
-      if (over || address === undefined) return;
-      open++;
+      if (isDone || address === undefined) return;
+      pending++;
       timer = setTimeout(next, options.hedgeMs);
-      query(address, Math.max(1, deadline - options.now()), either).then(
+      query(address, Math.max(1, deadline - options.now()), combined).then(
         (reply) => finish(() => resolve(reply)),
         (error: unknown) => {
-          open--;
-          if (over) return;
+          pending--;
+          if (isDone) return;
           failures.push(error);
           if (isFinal(error)) finish(() => reject(error));
-          else if (open > 0 || waiting.length > 0) next();
+          else if (pending > 0 || waiting.length > 0) next();
           else finish(() => reject(summary(failures, options.addresses)));
         },
       );
@@ -67,8 +67,8 @@ export function queryPeers<Reply>(
 /** The last failure, or one error for all if no node can be reached. */
 function summary(failures: readonly unknown[], addresses: readonly string[]): unknown {
   // A node's error is more informative than a failed connection.
-  const answered = failures.findLast((failure) => failureOf(failure)?.kind === "answered");
-  const last = answered ?? failures.at(-1);
+  const nodeError = failures.findLast((failure) => failureOf(failure)?.kind === "answered");
+  const last = nodeError ?? failures.at(-1);
   if (!failures.every((failure) => failureOf(failure)?.kind === "unreachable")) {
     if (!(last instanceof CacheError) || last.outcome === "refused") return last;
     if (last.code === "SHUTTING_DOWN") return new CacheError(last.code, last.message);

@@ -68,7 +68,7 @@ export class Identities {
           else {
             const { clusterId = "", answeredBy: node = "", relays = false } = reply ?? {};
             const identity = { clusterId, node, relays };
-            this.#remember(client, identity);
+            this.#cache(client, identity);
             resolve(identity);
           }
         },
@@ -77,12 +77,12 @@ export class Identities {
     });
   }
 
-  #remember(client: Client, identity: Identity): void {
+  #cache(client: Client, identity: Identity): void {
     if (!isReady(client)) return;
     if (!this.#connected.has(client)) {
-      const forget = (): void => void this.#connected.delete(client);
+      const evict = (): void => void this.#connected.delete(client);
       const never = Number.POSITIVE_INFINITY;
-      client.getChannel().watchConnectivityState(connectivityState.READY, never, forget);
+      client.getChannel().watchConnectivityState(connectivityState.READY, never, evict);
     }
     this.#connected.set(client, identity);
   }

@@ -51,12 +51,12 @@ export function detourOf(
   const { router, detours } = parts;
   if (detours === undefined || detours.isEmpty) return undefined;
   const address = detours.to(router.primaryAddress(router.shardOf(slot)));
-  if (address === undefined || !wasRequested(address, history)) return address;
+  if (address === undefined || !wasTried(address, history)) return address;
   detours.failed(address);
   return undefined;
 }
 
-function wasRequested(address: string, { lastAddress, tried }: RouteHistory): boolean {
+function wasTried(address: string, { lastAddress, tried }: RouteHistory): boolean {
   return lastAddress === address || tried.some((one) => one.address === address);
 }
 

@@ -44,7 +44,7 @@ export type NodeStreamParts = {
 /** Milliseconds between checks for overdue attempts. */
 export const sweepMs = 20;
 /** The limit on in-flight operations until the node has announced its own. */
-const firstWindow = 4096;
+const initialWindow = 4096;
 /**
  * The initial in-flight limit. It grows by one for each response within `quickMs`, and shrinks by
  * one for each slower than `slowMs`, so that a busy or just started node is not overloaded.
@@ -127,7 +127,7 @@ export class NodeStream {
   #openBytes = 0;
   /** Operations that exceed the node's current window. */
   readonly #backlog = new RingBuffer<Attempt>();
-  #window = firstWindow;
+  #window = initialWindow;
   #inFlightLimit = initialLimit;
   /** Limits the attempts that the node has not read yet. Blocked requests do not count. */
   #unreadWindow = new DelayWindow(unreadMin);
@@ -146,12 +146,12 @@ export class NodeStream {
   #reached = 0;
   /** The retries left in this sweep, and the allowance per sweep. */
   #probes = 0;
-  #probesAtOnce = probesMin;
+  #probeBudget = probesMin;
   /** When the stream last went from idle to busy. */
   #requestedAt = Number.NEGATIVE_INFINITY;
-  #answeredAt = Number.NEGATIVE_INFINITY;
+  #respondedAt = Number.NEGATIVE_INFINITY;
   /** When the connection last accepted data. */
-  #takenAt = Number.NEGATIVE_INFINITY;
+  #flushedAt = Number.NEGATIVE_INFINITY;
   #node = "";
   readonly #liveness: LivenessProbe;
 
@@ -219,7 +219,7 @@ export class NodeStream {
 
   /** Reports attempts that are overdue or past their deadline to their owners. */
   sweep(now: number): void {
-    this.#probes = this.#probesAtOnce;
+    this.#probes = this.#probeBudget;
     this.#errors = {};
     for (const attempt of this.#attempts)
       if (attempt !== undefined) this.#checkAttempt(attempt, now);
@@ -227,12 +227,12 @@ export class NodeStream {
     this.#reportQueue(now);
     // The window may be full of requests blocked at the node. Only a later response reveals that.
     const isBlocked =
-      this.#backlog.length > 0 && this.#isUnreadFull() && this.#answeredAt <= this.#sweptAt;
+      this.#backlog.length > 0 && this.#isUnreadFull() && this.#respondedAt <= this.#sweptAt;
     if (isBlocked && !this.#liveness.isPending) this.#write(this.#liveness.createAttempt(now));
     this.#sweptBeforeAt = this.#sweptAt;
     this.#sweptAt = now;
-    const all = this.#probes <= 0;
-    this.#probesAtOnce = all ? Math.min(probesMax, 2 * this.#probesAtOnce) : probesMin;
+    const isExhausted = this.#probes <= 0;
+    this.#probeBudget = isExhausted ? Math.min(probesMax, 2 * this.#probeBudget) : probesMin;
   }
 
   /** Reports the client-side queueing delay, for the node's health report. */
@@ -252,15 +252,15 @@ export class NodeStream {
    */
   #pruneBacklog(now: number): void {
     // A connection that is sending large items is active even without responses.
-    const isSilent = Math.min(this.#silentMs(now), now - this.#takenAt) >= this.#progressMs();
+    const isSilent = Math.min(this.#silentMs(now), now - this.#flushedAt) >= this.#progressMs();
     for (let left = this.#backlog.length; left > 0; left--) {
       const attempt = this.#backlog.shift();
       if (attempt === undefined || attempt.owner.over) continue;
       const { owner, overdueAt } = attempt;
       const isStuck = isSilent && now >= overdueAt + this.#openBytes / bytesPerMs;
-      const leaves = isStuck && (owner.isOvertaken(attempt) || this.#probes-- > 0);
-      if (this.#dropsStale(attempt, now, isSilent)) continue;
-      if (leaves) {
+      const shouldReroute = isStuck && (owner.isOvertaken(attempt) || this.#probes-- > 0);
+      if (this.#dropIfStale(attempt, now, isSilent)) continue;
+      if (shouldReroute) {
         owner.failed(
           attempt,
           unsentError(this.#address, "the node is not reading queued requests"),
@@ -270,7 +270,7 @@ export class NodeStream {
   }
 
   /** Fails a queued attempt that has waited too long. Returns whether it did. */
-  #dropsStale(attempt: Attempt, now: number, isSilent: boolean): boolean {
+  #dropIfStale(attempt: Attempt, now: number, isSilent: boolean): boolean {
     const { owner } = attempt;
     if (now >= owner.deadline) {
       if (this.#isProgressing(now)) this.#shedder.missed(attempt.timeoutMs, now);
@@ -278,7 +278,7 @@ export class NodeStream {
       owner.failed(attempt, this.#errors.late);
       return true;
     }
-    if (isSilent || !this.#sheds(attempt, now)) return false;
+    if (isSilent || !this.#shouldShed(attempt, now)) return false;
     this.#hasShed = true;
     this.#errors.shed ??= shedError(this.#address);
     owner.failed(attempt, this.#errors.shed);
@@ -286,14 +286,14 @@ export class NodeStream {
   }
 
   /** Never sheds locks, deletes (possibly invalidations), or retries of a possibly open attempt. */
-  #sheds({ operation, isRepetition, startedAt, timeoutMs }: Attempt, now: number): boolean {
+  #shouldShed({ operation, isRepetition, startedAt, timeoutMs }: Attempt, now: number): boolean {
     if (isRepetition || operation.kind === "delete" || operation.kind === "lock") return false;
     return this.#shedder.sheds(now - startedAt, timeoutMs, now);
   }
 
   /** How long the node has been unresponsive with requests in flight. */
   #silentMs(now: number): number {
-    return now - Math.max(this.#answeredAt, this.#requestedAt);
+    return now - Math.max(this.#respondedAt, this.#requestedAt);
   }
 
   /** Ends the stream. Open attempts fail. */
@@ -339,7 +339,7 @@ export class NodeStream {
     if (owner.isOvertaken(attempt) || (liveness.isSuspect && this.#probes-- > 0)) {
       attempt.overdueAt = never;
       owner.overdue(attempt);
-    } else if (!liveness.isPending && now - Math.max(this.#answeredAt, startedAt) > progressMs) {
+    } else if (!liveness.isPending && now - Math.max(this.#respondedAt, startedAt) > progressMs) {
       this.#write(liveness.createAttempt(now));
     }
   }
@@ -353,7 +353,7 @@ export class NodeStream {
   }
 
   #isProgressing(now: number): boolean {
-    return now - this.#answeredAt < this.#progressMs();
+    return now - this.#respondedAt < this.#progressMs();
   }
 
   /** The timeout without progress, which grows with the bytes in flight. */
@@ -439,7 +439,7 @@ export class NodeStream {
       if (this.#spare.length < spareFramesMax) this.#spare.push(frame);
       unsent.bytes -= length;
       if (unsent !== this.#unsent) return;
-      this.#takenAt = this.#parts.turn.now();
+      this.#flushedAt = this.#parts.turn.now();
       if (this.#backlog.length > 0) this.#resume();
     });
   }
@@ -455,7 +455,7 @@ export class NodeStream {
     this.#node = "";
     stream.listen({
       frame: (frame) => {
-        if (this.#stream === stream) this.#take(frame, stream);
+        if (this.#stream === stream) this.#onFrame(frame, stream);
       },
       closed: (closeStatus) => {
         if (this.#stream === stream) this.#end(errorOfCloseStatus(closeStatus, this.#address));
@@ -464,14 +464,14 @@ export class NodeStream {
     return stream;
   }
 
-  #take(frame: Buffer, stream: FrameStream): void {
+  #onFrame(frame: Buffer, stream: FrameStream): void {
     const reader = this.#reader;
     reader.open(frame);
     const limit = frame.length;
     const now = this.#parts.turn.now();
     try {
       // The node's name comes after the responses in the frame, so it is read first.
-      if (this.#node === "") this.#node = this.#nameIn(frame);
+      if (this.#node === "") this.#node = this.#readNodeName(frame);
       while (reader.at < limit) {
         const key = reader.varint();
         if (key === 0x0a) {
@@ -488,8 +488,8 @@ export class NodeStream {
       stream.end();
       return;
     }
-    this.#answeredAt = this.#parts.turn.now();
-    this.#parts.health.answered(this.#address, this.#answeredAt);
+    this.#respondedAt = this.#parts.turn.now();
+    this.#parts.health.answered(this.#address, this.#respondedAt);
     this.#resume();
   }
 
@@ -530,7 +530,7 @@ export class NodeStream {
       if (next === undefined) break;
       const now = this.#parts.turn.now();
       // In a busy process, the last sweep may be long ago.
-      if (next.owner.over || this.#dropsStale(next, now, false)) continue;
+      if (next.owner.over || this.#dropIfStale(next, now, false)) continue;
       next.begin(now);
       this.#write(next);
     }
@@ -538,7 +538,7 @@ export class NodeStream {
   }
 
   /** The node's name in a frame. Leaves the reader at the beginning of the frame. */
-  #nameIn(frame: Buffer): string {
+  #readNodeName(frame: Buffer): string {
     const reader = this.#reader;
     let name = "";
     while (reader.at < frame.length) {

@@ -31,7 +31,7 @@ export class OperationRun<Result> implements AttemptOwner, Run {
   declare private retries: Retries | undefined;
   /** Stops listening to the caller's signal. */
   declare private removeAbortListener: (() => void) | undefined;
-  declare private underWay: InFlightWrites | undefined;
+  declare private inFlight: InFlightWrites | undefined;
 
   constructor(
     parts: RunParts,
@@ -54,14 +54,14 @@ export class OperationRun<Result> implements AttemptOwner, Run {
     this.reject = reject;
     this.retries = undefined;
     this.removeAbortListener = undefined;
-    this.underWay = undefined;
+    this.inFlight = undefined;
   }
 
-  /** @param underWay tracks the operation until it completes */
-  begin(underWay?: InFlightWrites): void {
+  /** @param inFlight tracks the operation until it completes */
+  begin(inFlight?: InFlightWrites): void {
     const { parts, startedAt } = this;
-    this.underWay = underWay;
-    underWay?.begun();
+    this.inFlight = inFlight;
+    inFlight?.begun();
     const { signal } = this.options;
     if (signal !== undefined) this.watchSignal(signal);
     if (this.over) return;
@@ -156,6 +156,6 @@ export class OperationRun<Result> implements AttemptOwner, Run {
     if (requestSeq !== 0) this.parts.identities.conclude(requestSeq);
     this.retries?.end();
     this.removeAbortListener?.();
-    this.underWay?.ended();
+    this.inFlight?.ended();
   }
 }

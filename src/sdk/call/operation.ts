@@ -162,26 +162,26 @@ export class GetOperation<Value, Result> implements Operation<Result> {
 
   /** Reads a response with rare fields, for example one served by another node. */
   #readGenerated(from: FrameReader, result: ResultFrame, node: string): Result {
-    const whole = GetResponse.decode(from.buffer.subarray(result.at, result.end));
-    reply.status = whole.status;
-    reply.version = whole.version;
-    reply.ttlMs = whole.ttlMs ?? -1;
-    reply.ageMs = whole.ageMs;
-    reply.loadStamp = whole.loadStamp;
-    this.#replicaRead?.seen?.note(this.slot, whole.fence?.sequence ?? 0);
-    this.#replicaRead?.onLoadRate?.(node, whole.loadRate);
-    const isHit = whole.status === GetResponse.Status.HIT;
+    const full = GetResponse.decode(from.buffer.subarray(result.at, result.end));
+    reply.status = full.status;
+    reply.version = full.version;
+    reply.ttlMs = full.ttlMs ?? -1;
+    reply.ageMs = full.ageMs;
+    reply.loadStamp = full.loadStamp;
+    this.#replicaRead?.seen?.note(this.slot, full.fence?.sequence ?? 0);
+    this.#replicaRead?.onLoadRate?.(node, full.loadRate);
+    const isHit = full.status === GetResponse.Status.HIT;
     // A partitioned region may return a value of any age if the namespace allows it.
-    const hasValue = isHit || whole.status === GetResponse.Status.STALE;
-    const value = hasValue ? this.#codec.decode(new Uint8Array(whole.value)) : undefined;
-    const by = whole.servedBy?.node || node;
-    if (whole.hotMs !== 0) {
-      const isFromReplica = whole.servedBy?.role === cache.v1.ServedBy.Role.BACKUP;
-      const { hotMs, hot } = whole;
+    const hasValue = isHit || full.status === GetResponse.Status.STALE;
+    const value = hasValue ? this.#codec.decode(new Uint8Array(full.value)) : undefined;
+    const servedBy = full.servedBy?.node || node;
+    if (full.hotMs !== 0) {
+      const isFromReplica = full.servedBy?.role === cache.v1.ServedBy.Role.BACKUP;
+      const { hotMs, hot } = full;
       this.#hot?.learn(this.#fields.key, this.slot, { hotMs, hot, isFromReplica });
     }
-    if (isHit) this.#keep?.(nearReplyOf(whole), value as Value, by);
-    return this.#result(reply, value, by);
+    if (isHit) this.#keep?.(nearReplyOf(full), value as Value, servedBy);
+    return this.#result(reply, value, servedBy);
   }
 }
 

@@ -10,7 +10,7 @@ import {
   type SecureContext,
 } from "node:tls";
 import { CallCredentials, type ChannelCredentials, Metadata } from "@grpc/grpc-js";
-import { savedText } from "../../base/saved-text.js";
+import { decodeTextFile } from "../../base/saved-text.js";
 import { CacheError } from "../../model/cache-error.js";
 import { certifiedNameOf } from "../../model/certified-name.js";
 import { tokenIn } from "../../model/user.js";
@@ -155,7 +155,7 @@ function pem(name: string, given: string | undefined): PemText | undefined {
   if (given.includes("-----BEGIN")) return { text: given, source: `tls.${name}` };
   const source = `tls.${name}: ${given}`;
   try {
-    return { text: savedText(readFileSync(given)), source };
+    return { text: decodeTextFile(readFileSync(given)), source };
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
     throw invalid(`${source} cannot be read: ${code ?? message}`);

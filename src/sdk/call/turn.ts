@@ -7,7 +7,7 @@ import { nextTick } from "../next-tick.js";
 const callsPerCheck = 8;
 
 export class Turn {
-  #requested = 0;
+  #calls = 0;
   #time = 0;
   #isOpen = false;
   readonly #atEnd: (() => void)[] = [];
@@ -18,7 +18,7 @@ export class Turn {
    */
   now(): number {
     if (this.#isOpen) {
-      if (++this.#requested % callsPerCheck === 0) this.#time = performance.now();
+      if (++this.#calls % callsPerCheck === 0) this.#time = performance.now();
     } else {
       this.#isOpen = true;
       this.#time = performance.now();

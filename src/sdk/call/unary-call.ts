@@ -93,8 +93,8 @@ export function checkRoundTrip<Request extends object>(
   const decodedFields = new Map<string, unknown>(Object.entries(decoded));
   for (const [name, given] of fields) {
     // Default values are not sent. They are on the message's prototype.
-    const taken = decodedFields.get(name) ?? Reflect.get(decoded, name);
-    if (JSON.stringify(taken) === JSON.stringify(given)) continue;
+    const actual = decodedFields.get(name) ?? Reflect.get(decoded, name);
+    if (JSON.stringify(actual) === JSON.stringify(given)) continue;
     throw new CacheError("INVALID_ARGUMENT", `invalid value for ${name}: ${JSON.stringify(given)}`);
   }
 }

@@ -164,26 +164,27 @@ export class VerifiedPool {
    * Whether a socket that has just been accepted leads to this cluster. Earlier releases send no
    * cluster id there, so a connection opened after the socket is checked instead.
    */
-  async #isSameCluster(target: string, named: string): Promise<boolean> {
-    const found = named === "" ? await this.#identities.refresh(target) : { clusterId: named };
+  async #isSameCluster(target: string, reportedId: string): Promise<boolean> {
+    const found =
+      reportedId === "" ? await this.#identities.refresh(target) : { clusterId: reportedId };
     return "clusterId" in found && found.clusterId === this.#parts.map().clusterId;
   }
 
   #clientOf(address: string, close: () => void): Client {
-    const createCall: ChannelInterface["createCall"] = (...given) => this.#call(address, given);
+    const createCall: ChannelInterface["createCall"] = (...args) => this.#call(address, args);
     // These are the only channel methods that a client needs to make calls.
     const channelOverride = { createCall, close } as ChannelInterface;
     return new Client(targetOf(address), credentials.createInsecure(), { channelOverride });
   }
 
-  #call(address: string, given: Parameters<ChannelInterface["createCall"]>): RawCall {
-    const [method, deadline] = given;
+  #call(address: string, args: Parameters<ChannelInterface["createCall"]>): RawCall {
+    const [method, deadline] = args;
     const pool = this.unverified;
     const open = (target: string): RawCall =>
       pool
         .channel(target)
         .getChannel()
-        .createCall(...given);
+        .createCall(...args);
     const normal = this.#aliases.get(address) ?? address;
     if (!pool.isClosed && this.#mayCarry(address, normal, method)) return open(normal);
     const call = new BufferedCall(deadline);
@@ -272,8 +273,8 @@ export class VerifiedPool {
     const { map, health } = this.#parts;
     return [...map().nodes.values()].flatMap(({ address, state }) => {
       const isTried = this.#verified.has(address) || this.#aliases.has(address);
-      const isOut = state === "GONE" || address === "" || health.excluded.has(address);
-      return isTried || isOut || this.#isEndpoint(address) ? [] : address;
+      const isExcluded = state === "GONE" || address === "" || health.excluded.has(address);
+      return isTried || isExcluded || this.#isEndpoint(address) ? [] : address;
     });
   }
 

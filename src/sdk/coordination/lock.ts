@@ -52,7 +52,7 @@ const driftFactor = 0.97;
 /** Node.js timers fire immediately above 24 days; a lock is renewed long before that. */
 const timerMsMax = 86_400_000;
 /** The values of `LockRequest.Want`. */
-const [take, renew, leave] = [0, 1, 2];
+const [acquire, renew, release] = [0, 1, 2];
 
 type Reply = { readonly fence: number; readonly ahead: number; readonly heldMs: number };
 export type LockSettings = {
@@ -127,18 +127,18 @@ export class LockCall {
   async #acquire(): Promise<number> {
     const { waitMs, ttlMs, signal } = this.#settings;
     signal?.throwIfAborted();
-    const last = performance.now() + waitMs;
+    const deadline = performance.now() + waitMs;
     try {
       for (const pace = new QueueRate(); ; ) {
         const requestedAt = performance.now();
-        const response = await this.#attempt(last);
+        const response = await this.#attempt(deadline);
         this.#until = requestedAt + ttlMs * driftFactor;
         // After a slow response, little of the TTL is left. Another request renews it.
         const isFresh = performance.now() - requestedAt < ttlMs / 3;
-        if (response.fence > 0 && (isFresh || performance.now() > last)) return response.fence;
+        if (response.fence > 0 && (isFresh || performance.now() > deadline)) return response.fence;
         if (response.fence > 0) continue;
-        if (performance.now() >= last) throw busyError(this.#key, waitMs, response);
-        await this.#awaitTurn(response, last, pace);
+        if (performance.now() >= deadline) throw busyError(this.#key, waitMs, response);
+        await this.#awaitTurn(response, deadline, pace);
       }
     } catch (error) {
       // A response may have been lost, so this call may hold the lock.
@@ -149,11 +149,11 @@ export class LockCall {
   }
 
   /** Blocks at the primary until it is this caller's turn, or its place needs renewal. */
-  async #awaitTurn(before: Reply, last: number, pace: QueueRate): Promise<void> {
+  async #awaitTurn(before: Reply, deadline: number, pace: QueueRate): Promise<void> {
     const { signal } = this.#settings;
     const requestedAt = performance.now();
     const blockMs = before.ahead > shortQueueMax ? longPlaceMs : waiterTtlMs / 2 + pauseMsMax;
-    const { ahead, heldMs } = await this.#attempt(last, blockMs);
+    const { ahead, heldMs } = await this.#attempt(deadline, blockMs);
     if (ahead === 0) return;
     // Earlier releases and FakeCache respond at once, so this becomes polling. Callers far back in
     // the queue poll rarely, but never sleep past the holder's expiry.
@@ -162,23 +162,24 @@ export class LockCall {
       waiterTtlMs / 5,
       heldMs > 0 ? heldMs + 1 : waiterTtlMs,
     );
-    const pauseMs = Math.min(last, requestedAt + intervalMs) - performance.now();
+    const pauseMs = Math.min(deadline, requestedAt + intervalMs) - performance.now();
     if (pauseMs > 0) await delay(pauseMs, undefined, signal === undefined ? {} : { signal });
   }
 
-  /** Requests the lock, retrying through failovers until `last`. */
-  async #attempt(last: number, blockMsMax = 0): Promise<Reply> {
+  /** Requests the lock, retrying through failovers until `deadline`. */
+  async #attempt(deadline: number, blockMsMax = 0): Promise<Reply> {
     const { waitMs, signal } = this.#settings;
     for (;;) {
       try {
         const options = signal === undefined ? {} : { signal };
-        const blockMs = Math.max(0, Math.min(blockMsMax, Math.ceil(last - performance.now())));
+        const blockMs = Math.max(0, Math.min(blockMsMax, Math.ceil(deadline - performance.now())));
         const queueing = { placeMs: waitMs > 0 ? waiterTtlMs : 0, waitMs: blockMs };
-        return await this.#request(take, options, queueing);
+        return await this.#request(acquire, options, queueing);
       } catch (error) {
-        const mayEnd =
+        const isTransient =
           error instanceof CacheError && (error.retryable || error.outcome !== "refused");
-        if (!mayEnd || signal?.aborted || performance.now() + pauseMsMax > last) throw error;
+        if (!isTransient || signal?.aborted || performance.now() + pauseMsMax > deadline)
+          throw error;
         await delay(pauseMsMax, undefined, signal === undefined ? {} : { signal });
       }
     }
@@ -220,7 +221,7 @@ export class LockCall {
 
   /** Releases the lock. If that fails, the lock expires. */
   async #release(): Promise<void> {
-    await this.#request(leave).catch(() => undefined);
+    await this.#request(release).catch(() => undefined);
   }
 
   #request(

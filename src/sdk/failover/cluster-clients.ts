@@ -13,8 +13,8 @@ import type { RegionFailover } from "./region-failover.js";
 const offlineParts = new WeakMap<NamespaceParts, NamespaceParts>();
 
 function offline(parts: NamespaceParts): NamespaceParts {
-  const known = offlineParts.get(parts);
-  if (known !== undefined) return known;
+  const cached = offlineParts.get(parts);
+  if (cached !== undefined) return cached;
   const reachability = { ...alwaysReachable, isDown: true };
   const fallback = new Fallback(parts.fallback);
   const created = { ...parts, reachability, fallback, near: undefined, hot: undefined };

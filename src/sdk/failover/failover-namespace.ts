@@ -32,9 +32,9 @@ import type { Receipt } from "../receipt.js";
 import type { SetOptions, WriteOptions } from "../set-fields.js";
 import { StoredForm } from "../stored-form.js";
 import {
+  hitCount,
   hitsOf,
-  many,
-  one,
+  hitTotal,
   WatchedNamespace,
   type WatchedParts,
 } from "../telemetry/watched-namespace.js";
@@ -106,15 +106,17 @@ class FailoverNamespace<Value> extends WatchedNamespace<Value> {
     if (!this.#isLinked()) return super.get(given, options);
     const key = copyKey(given);
     const send = (at: Placement) =>
-      at.isBypassed ? Promise.resolve(undefined) : this.#in(at).get(key, this.#read(options, at));
-    return this.#run("get", options, { keys: [key], send, hits: one });
+      at.isBypassed
+        ? Promise.resolve(undefined)
+        : this.#clientAt(at).get(key, this.#read(options, at));
+    return this.#run("get", options, { keys: [key], send, hits: hitCount });
   }
 
   override async lookup(given: Key, options: GetOptions = noOptions): Promise<Lookup<Value>> {
     if (!this.#isLinked()) return super.lookup(given, options);
     const key = copyKey(given);
     const send = async (at: Placement): Promise<Lookup<Value>> => {
-      const found = await this.#in(at).lookup(key, this.#read(options, at));
+      const found = await this.#clientAt(at).lookup(key, this.#read(options, at));
       if (found.status === "HIT" && !at.isBypassed) return markedResult(found, at.cluster);
       const stamp = found.status === "HIT" ? found.version : found.loadStamp;
       const loadStamp = marked(stamp || earliestStamp, at.cluster);
@@ -132,8 +134,8 @@ class FailoverNamespace<Value> extends WatchedNamespace<Value> {
     const send = async (at: Placement) =>
       at.isBypassed
         ? keys.map(() => undefined)
-        : this.#in(at).getMany(keys, this.#read(options, at));
-    return this.#run("getMany", options, { keys, isList: true, send, hits: many });
+        : this.#clientAt(at).getMany(keys, this.#read(options, at));
+    return this.#run("getMany", options, { keys, isList: true, send, hits: hitTotal });
   }
 
   override async getOrLoad(
@@ -173,8 +175,8 @@ class FailoverNamespace<Value> extends WatchedNamespace<Value> {
         hits -= missing.length;
         return loader(missing, context);
       };
-      const asGiven = keys.map((key, index) => unchanged(given[index], key));
-      return this.#loading(at, options).getOrLoadMany(asGiven, pinned, options);
+      const originals = keys.map((key, index) => unchanged(given[index], key));
+      return this.#loading(at, options).getOrLoadMany(originals, pinned, options);
     };
     return this.#load("getOrLoadMany", options, { keys, isList: true, send, hits: () => hits });
   }
@@ -197,7 +199,7 @@ class FailoverNamespace<Value> extends WatchedNamespace<Value> {
       }
     };
     const write: Call<SetResult | CacheError>["write"] = {
-      change: (result) => this.#ofKeys(isChange(options, result) ? [key] : []),
+      change: (result) => this.#keyChange(isChange(options, result) ? [key] : []),
       isForwarded: (link, result) => link === "writes" && isForwardedSet(options, result),
     };
     const call = { keys: [key], send, write };
@@ -227,7 +229,7 @@ class FailoverNamespace<Value> extends WatchedNamespace<Value> {
     const keysOf = (some: typeof all): Key[] => some.flatMap(({ key }) => key ?? []);
     const write: Call<(SetResult | CacheError)[]>["write"] = {
       change: (results) =>
-        this.#ofKeys(keysOf(all.filter((_, at) => isChange(options, results?.[at])))),
+        this.#keyChange(keysOf(all.filter((_, at) => isChange(options, results?.[at])))),
       isForwarded: (link, results) =>
         link === "writes" && results.every((result) => isForwardedSet(options, result)),
     };
@@ -238,8 +240,8 @@ class FailoverNamespace<Value> extends WatchedNamespace<Value> {
   override async delete(given: Key, options: CallOptions = noOptions): Promise<boolean> {
     if (!this.#isLinked()) return super.delete(given, options);
     const key = copyKey(given);
-    const send = (at: Placement) => this.#in(at).delete(key, withTimeout(options, at));
-    const write = { change: () => this.#ofKeys([key]), isForwarded: () => true };
+    const send = (at: Placement) => this.#clientAt(at).delete(key, withTimeout(options, at));
+    const write = { change: () => this.#keyChange([key]), isForwarded: () => true };
     return this.#run("delete", options, { keys: [key], send, write });
   }
 
@@ -250,7 +252,7 @@ class FailoverNamespace<Value> extends WatchedNamespace<Value> {
     const send = async (at: Placement) =>
       at.isBypassed
         ? { touched: false, ttlMs: undefined }
-        : this.#in(at).touch(key, withTimeout(options, at));
+        : this.#clientAt(at).touch(key, withTimeout(options, at));
     return this.#run("touch", options, { keys: [key], send });
   }
 
@@ -264,12 +266,12 @@ class FailoverNamespace<Value> extends WatchedNamespace<Value> {
     const send = async (at: Placement): Promise<IncrementResult> => {
       if (at.isBypassed) throw bypassError(this.name);
       return markedResult(
-        await this.#in(at).increment(key, delta, withTimeout(options, at)),
+        await this.#clientAt(at).increment(key, delta, withTimeout(options, at)),
         at.cluster,
       );
     };
     const isForwarded = (link?: string): boolean => link === "writes";
-    const write = { change: () => this.#ofKeys([key]), isForwarded };
+    const write = { change: () => this.#keyChange([key]), isForwarded };
     return this.#run<IncrementResult>("increment", options, { keys: [key], send, write });
   }
 
@@ -277,7 +279,7 @@ class FailoverNamespace<Value> extends WatchedNamespace<Value> {
   override async limit(given: Key, options: LimitOptions): Promise<LimitResult> {
     if (!this.#isLinked() || !options) return super.limit(given, options);
     const key = copyKey(given);
-    const send = (at: Placement) => this.#in(at).limit(key, withTimeout(options, at));
+    const send = (at: Placement) => this.#clientAt(at).limit(key, withTimeout(options, at));
     return this.#send(options, { keys: [key], send });
   }
 
@@ -287,7 +289,8 @@ class FailoverNamespace<Value> extends WatchedNamespace<Value> {
   ): Promise<Receipt> {
     if (!this.#isLinked()) return super.invalidateKeys(given, options);
     const keys = listOf("keys", given).map(copyKey);
-    const send = (at: Placement) => this.#in(at).invalidateKeys(keys, withTimeout(options, at));
+    const send = (at: Placement) =>
+      this.#clientAt(at).invalidateKeys(keys, withTimeout(options, at));
     const write = this.#invalidation("keys", keys.map(nameOf), options);
     return this.#run("invalidateKeys", options, { keys, isList: true, send, write });
   }
@@ -298,14 +301,15 @@ class FailoverNamespace<Value> extends WatchedNamespace<Value> {
   ): Promise<Receipt> {
     if (!this.#isLinked()) return super.invalidateTags(given, options);
     const tags = [...tagList(given, Number.POSITIVE_INFINITY)];
-    const send = (at: Placement) => this.#in(at).invalidateTags(tags, withTimeout(options, at));
+    const send = (at: Placement) =>
+      this.#clientAt(at).invalidateTags(tags, withTimeout(options, at));
     const write = this.#invalidation("tags", tags, options);
     return this.#run("invalidateTags", options, { keys: [], send, write });
   }
 
   override async invalidateAll(options: InvalidateOptions = noOptions): Promise<Receipt> {
     if (!this.#isLinked()) return super.invalidateAll(options);
-    const send = (at: Placement) => this.#in(at).invalidateAll(withTimeout(options, at));
+    const send = (at: Placement) => this.#clientAt(at).invalidateAll(withTimeout(options, at));
     const write = this.#invalidation("whole", [], options);
     return this.#run("invalidateAll", options, { keys: [], send, write });
   }
@@ -319,12 +323,12 @@ class FailoverNamespace<Value> extends WatchedNamespace<Value> {
     return this.#failover.isLinked(this.name);
   }
 
-  #in({ cluster }: Placement): NamespaceClient<Value> {
+  #clientAt({ cluster }: Placement): NamespaceClient<Value> {
     return this.#clients.of(cluster);
   }
 
   #loading(at: Placement, { strict, signal }: LoadOptions<Value>): NamespaceClient<Value> {
-    if (!at.isBypassed) return this.#in(at);
+    if (!at.isBypassed) return this.#clientAt(at);
     if (strict && !signal?.aborted) throw bypassError(this.name);
     return this.#clients.bypass;
   }
@@ -336,7 +340,7 @@ class FailoverNamespace<Value> extends WatchedNamespace<Value> {
     return { ...own, readMode: "linearizable", maxStalenessMs: undefined };
   }
 
-  #ofKeys(keys: readonly Key[]): Change {
+  #keyChange(keys: readonly Key[]): Change {
     return { namespace: this.name, kind: "keys", names: keys.map(nameOf), soft: false };
   }
 

@@ -112,8 +112,9 @@ export class LinkedCluster {
   }
 
   /** Warns once of a permanent error, so that it is noticed before an outage. */
-  warn(error: unknown, hasLasted = false): void {
-    if (this.#hasWarned || !(error instanceof Error) || !(hasLasted || isPermanent(error))) return;
+  warn(error: unknown, isPersistent = false): void {
+    if (this.#hasWarned || !(error instanceof Error) || !(isPersistent || isPermanent(error)))
+      return;
     this.#hasWarned = true;
     const text = `failover cannot use the cluster at ${this.endpoints.join(", ")}`;
     process.emitWarning(`${text}: ${error.message}`, "HoldfastWarning");

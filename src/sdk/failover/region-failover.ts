@@ -201,24 +201,24 @@ export class RegionFailover {
     timeoutMs: number | undefined,
   ): Promise<Result | typeof moved> {
     return new Promise((resolve, reject) => {
-      let hasLeft = false;
-      const leave = (): void => {
+      let isAbandoned = false;
+      const abandon = (): void => {
         // An increment would otherwise be applied twice in the same cluster.
         if (this.clusterFor(call.namespace) === cluster) return;
-        hasLeft = true;
-        this.#movable.delete(leave);
+        isAbandoned = true;
+        this.#movable.delete(abandon);
         if (call.write) this.cluster(cluster).abandonedWrites++;
         resolve(moved);
       };
       const pin = (): boolean => {
-        this.#movable.delete(leave);
-        return !hasLeft;
+        this.#movable.delete(abandon);
+        return !isAbandoned;
       };
       const ended = (): void => {
         if (!pin() && call.write) this.cluster(cluster).abandonedWrites--;
       };
       const sent = call.send({ cluster, isBypassed, timeoutMs, pin });
-      this.#movable.add(leave);
+      this.#movable.add(abandon);
       sent.then(ended, ended);
       sent.then(resolve, reject);
     });
@@ -275,7 +275,7 @@ export class RegionFailover {
     this.#errors.clear();
     // Closes the circuit breaker of `getOrLoad`, which the outage has opened.
     this.cluster(event.to).access.parts.fallback.recordSuccess();
-    if (event.reason === "unavailable") for (const leave of this.#movable) leave();
+    if (event.reason === "unavailable") for (const abandon of this.#movable) abandon();
     this.#wake();
     this.#onSwitch(event);
   }

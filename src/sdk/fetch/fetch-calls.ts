@@ -174,9 +174,9 @@ export class FetchCalls {
     const { token, fetch: send = fetch } = this.options;
     const target = this.#targets[index];
     const url = (target?.url ?? "").replace(/\/+$/, "");
-    const enough = new AbortController();
-    const timer = setTimeout(() => enough.abort(), Math.max(1, leftMs));
-    const abort = (): void => enough.abort();
+    const controller = new AbortController();
+    const timer = setTimeout(() => controller.abort(), Math.max(1, leftMs));
+    const abort = (): void => controller.abort();
     caller?.addEventListener("abort", abort);
     if (caller?.aborted) abort();
     try {
@@ -188,7 +188,7 @@ export class FetchCalls {
           "x-timeout-ms": `${Math.max(1, Math.ceil(leftMs))}`,
         },
         body,
-        signal: enough.signal,
+        signal: controller.signal,
       });
       if (response.ok && response.headers.get("content-type") === "application/proto") {
         return new ProtoMessage(new Uint8Array(await response.arrayBuffer()));
@@ -198,12 +198,12 @@ export class FetchCalls {
       return refusalOf(await response.text(), response.status);
     } catch (cause) {
       this.#avoid(index);
-      const isOver = enough.signal.aborted;
-      const text = isOver
+      const isAborted = controller.signal.aborted;
+      const text = isAborted
         ? "the request timed out or was aborted"
         : `${new URL(url).origin} cannot be reached: ${String(cause)}`;
-      const facts = { outcome: "indeterminate", retryable: !isOver, cause } as const;
-      return new CacheError(isOver ? "INDETERMINATE" : "NO_PRIMARY", text, facts);
+      const details = { outcome: "indeterminate", retryable: !isAborted, cause } as const;
+      return new CacheError(isAborted ? "INDETERMINATE" : "NO_PRIMARY", text, details);
     } finally {
       clearTimeout(timer);
       caller?.removeEventListener("abort", abort);

@@ -52,21 +52,21 @@ export class Claims<Value> {
    *
    * Everything after the response is chained to a single promise, because hit latency dominates
    * `getOrLoad`. It must be a promise so that the loader runs in its caller's async context.
-   * @param answered receives undefined where {@link request} would return it
+   * @param onClaim receives undefined where {@link request} would return it
    * @param failed receives what {@link request} would throw
    */
   first<Result>(
     request: LoadQuery<Value>,
-    answered: (claim: Claim<Value> | undefined) => Result | Promise<Result>,
+    onClaim: (claim: Claim<Value> | undefined) => Result | Promise<Result>,
     failed: (error: unknown) => never,
   ): Promise<Result> {
     const probes = this.#probes;
     const { settings } = request;
-    const ahead = probes.find(request);
-    if (ahead !== undefined) {
-      return ahead.then(
-        (claim) => answered(claim === undefined ? undefined : loading),
-        (error: unknown) => (isFinal(error, settings) ? failed(error) : answered(undefined)),
+    const inFlight = probes.find(request);
+    if (inFlight !== undefined) {
+      return inFlight.then(
+        (claim) => onClaim(claim === undefined ? undefined : loading),
+        (error: unknown) => (isFinal(error, settings) ? failed(error) : onClaim(undefined)),
       );
     }
     const requestedAt = this.#host.parts.now();
@@ -75,12 +75,12 @@ export class Claims<Value> {
     return pending.then(
       (claim) => {
         probes.delete(request, pending);
-        return answered(claim);
+        return onClaim(claim);
       },
       (error: unknown) => {
         probes.delete(request, pending);
         if (isFinal(error, settings)) return failed(error);
-        return answered(this.#recordFailure(error, settings, requestedAt));
+        return onClaim(this.#recordFailure(error, settings, requestedAt));
       },
     );
   }
@@ -142,7 +142,7 @@ export class Claims<Value> {
    * Requests the lease to refresh a value that a replica has served stale. Returns undefined if
    * such a request is already in flight, or the primary is unavailable. Never rejects.
    */
-  async toRefresh(request: LoadQuery<Value>): Promise<Claim<Value> | undefined> {
+  async claimRefresh(request: LoadQuery<Value>): Promise<Claim<Value> | undefined> {
     const name = distinctName(request.key);
     if (this.#refreshing.has(name) || this.#host.parts.fallback.isOpen) return undefined;
     this.#refreshing.add(name);
@@ -212,11 +212,11 @@ export class Claims<Value> {
     }
     // Under a load limit, the lease is also the permit.
     if (!settings.waitOnce || claim === first || isOriginLimited) return claim;
-    return this.#forward(request, claim);
+    return this.#passLease(request, claim);
   }
 
   /** Releases the lease to the next waiter. This caller loads without it. */
-  #forward({ key }: LoadQuery<Value>, claim: Claim<Value> | undefined): Claim<Value> | undefined {
+  #passLease({ key }: LoadQuery<Value>, claim: Claim<Value> | undefined): Claim<Value> | undefined {
     if (claim?.status !== "MISS") return claim;
     this.#calls.release(key, claim);
     return { ...claim, token: undefined };

@@ -32,7 +32,7 @@ export class FallbackValues<Value> {
     return undefined;
   }
 
-  keep(name: string, entry: Entry<Value>): void {
+  store(name: string, entry: Entry<Value>): void {
     this.#values.delete(name);
     this.#values.set(name, entry);
     if (this.#values.size <= entriesMax) return;

@@ -1,7 +1,7 @@
 // Protects the application and its database while the cache is unavailable. A circuit breaker keeps
 // callers from waiting for a dead cache, and a limit bounds the loads that bypass it.
 
-import { OriginRateLimiter } from "./origin-pace.js";
+import { OriginRateLimiter } from "./origin-rate-limiter.js";
 import { SharedByKey } from "./shared-by-key.js";
 
 /** The number of consecutive failures that opens the circuit breaker. */
@@ -77,26 +77,26 @@ export class Fallback {
 
   /** How fast this client may load the namespace's values without the cache. */
   limiterOf(namespace: string): OriginRateLimiter {
-    let pace = this.#limiters.get(namespace);
-    if (pace === undefined) {
-      pace = new OriginRateLimiter();
-      this.#limiters.set(namespace, pace);
+    let limiter = this.#limiters.get(namespace);
+    if (limiter === undefined) {
+      limiter = new OriginRateLimiter();
+      this.#limiters.set(namespace, limiter);
     }
-    return pace;
+    return limiter;
   }
 
   /** Waits this many milliseconds, or until the cache responds. Returns whether it did. */
   pause(milliseconds: number): Promise<boolean> {
     return new Promise((resolve) => {
-      const back: Sleeper = () => {
+      const wake: Sleeper = () => {
         clearTimeout(timer);
         resolve(true);
       };
       const timer = setTimeout(() => {
-        this.#pausing.delete(back);
+        this.#pausing.delete(wake);
         resolve(false);
       }, milliseconds);
-      this.#pausing.add(back);
+      this.#pausing.add(wake);
     });
   }
 

@@ -13,7 +13,7 @@ export class Flight<Result> {
   /** Whether the result now depends on a running loader. */
   isLoading = false;
   #callers = 0;
-  #answered = 0;
+  #validThrough = 0;
 
   /** Adds a caller. Returns its ticket. */
   join(): number {
@@ -27,11 +27,11 @@ export class Flight<Result> {
 
   /** Marks the result as valid for at least the first `callers` callers. */
   markValidFor(callers: number): void {
-    this.#answered = Math.max(this.#answered, callers);
+    this.#validThrough = Math.max(this.#validThrough, callers);
   }
 
   /** Whether the result is valid for the caller with this ticket. */
   isValidFor(ticket: number): boolean {
-    return ticket <= this.#answered;
+    return ticket <= this.#validThrough;
   }
 }

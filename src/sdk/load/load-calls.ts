@@ -149,7 +149,7 @@ export class LoadCalls<Value> {
     const operation = new LoadOperation(this.#claimant, request, keep);
     const options = this.#optionsFor(settings);
     return new Promise((resolve, reject) => {
-      const answered = (claim: Claim<Value>): void => {
+      const onClaim = (claim: Claim<Value>): void => {
         parts.fallback.recordSuccess();
         resolve(claim.status === "UNREADABLE" ? this.#replace(key, claim, options) : claim);
       };
@@ -161,7 +161,7 @@ export class LoadCalls<Value> {
           resolve(this.#read(query, error));
         }
       };
-      new OperationRun(parts, operation, options, answered, failed).begin();
+      new OperationRun(parts, operation, options, onClaim, failed).begin();
     });
   }
 
@@ -224,10 +224,10 @@ export class LoadCalls<Value> {
     if (failing.size > 0) failing.delete(loadIdOf(this.#host.parts.router, this.#host.name, key));
     // Aborting a promise-based timer would build two errors for every fill.
     let timer: NodeJS.Timeout | undefined;
-    const late = new Promise<boolean>((resolve) => {
+    const timeout = new Promise<boolean>((resolve) => {
       timer = setTimeout(resolve, fillMs, false);
     });
-    const stored = await Promise.race([this.#store(key, claim, loaded, settings), late]);
+    const stored = await Promise.race([this.#store(key, claim, loaded, settings), timeout]);
     clearTimeout(timer);
     return stored;
   }
@@ -240,8 +240,8 @@ export class LoadCalls<Value> {
   ): Promise<boolean> {
     const { parts, set, negativeMs } = this.#host;
     const { tags, negativeTtl } = loaded;
-    const isForgotten = loaded.value?.given === null && negativeMs() === 0;
-    const value = isForgotten ? undefined : loaded.value;
+    const skipsNull = loaded.value?.given === null && negativeMs() === 0;
+    const value = skipsNull ? undefined : loaded.value;
     const { ttlJitterPct, writeConcern } = settings;
     const { ttlMs, graceMs } = value?.given === null ? this.#ttlsForNull(settings) : settings;
     const grace = graceMs === undefined ? {} : { graceMs };

@@ -136,8 +136,8 @@ export class LoadOperation<Value> implements Operation<Claim<Value>> {
     const { codec, unreadable } = this.#claimant;
     let value: Value;
     try {
-      const isWhole = ArrayBuffer.isView(from);
-      value = isWhole ? codec.decode(new Uint8Array(from)) : valueIn(from, plain, codec);
+      const isBytes = ArrayBuffer.isView(from);
+      value = isBytes ? codec.decode(new Uint8Array(from)) : valueIn(from, plain, codec);
     } catch (error) {
       unreadable(error);
       return {

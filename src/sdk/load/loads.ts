@@ -124,7 +124,7 @@ export class Loads<Value> {
       this.#flights.delete(query, flight);
       throw error;
     };
-    const answered = (claim: Claim<Value> | undefined) => {
+    const onClaim = (claim: Claim<Value> | undefined) => {
       if (claim?.status === "HIT" && claim.token === undefined) {
         return this.#endFlight(query, flight, claim.value);
       }
@@ -132,7 +132,7 @@ export class Loads<Value> {
       const inFlight = this.#resume({ query, claim, startedAt }, loader, flight);
       return inFlight.then((value) => this.#endFlight(query, flight, value), failed);
     };
-    flight.result = this.#claims.first(query, answered, failed);
+    flight.result = this.#claims.first(query, onClaim, failed);
     flight.join();
     this.#flights.add(query, flight);
     // The request is sent at the end of this turn. Callers until then share the response.
@@ -180,23 +180,23 @@ export class Loads<Value> {
     const keysByName = new Map(keys.map((key, at) => [names[at], key]));
     // The caller may reuse its buffers. Its loader gets them if they still hold the keys.
     const given = new Map([...keysByName.values()].map((key) => [copyKey(key) as Name, key]));
-    const different = [...given.keys()];
-    const asGiven: ManyLoader<Name, Value> = (some, context) => {
+    const distinct = [...given.keys()];
+    const withOriginals: ManyLoader<Name, Value> = (some, context) => {
       return loader(
         some.map((key) => unchanged(given.get(key), key)),
         context,
       );
     };
-    const load = () => this.#many(different, asGiven, options, settings);
-    const loading = isInLoader() ? trackWait(this.#namesOf(different), load) : load();
+    const load = () => this.#many(distinct, withOriginals, options, settings);
+    const loading = isInLoader() ? trackWait(this.#namesOf(distinct), load) : load();
     const results = await orAborted(loading, options.signal);
     const values = new Map([...keysByName.keys()].map((name, at) => [name, results[at]]));
-    const taken = new Set<string>();
+    const returned = new Set<string>();
     return names.map((name) => {
       const value = values.get(name);
       // A key may be in the list twice.
-      if (taken.has(name)) return formOf(this.#host.codec, value)?.copy();
-      taken.add(name);
+      if (returned.has(name)) return formOf(this.#host.codec, value)?.copy();
+      returned.add(name);
       return value;
     });
   }
@@ -316,8 +316,8 @@ export class Loads<Value> {
       const held = this.#fallbackValues.find(name, now(), successes);
       if (held !== undefined) return held.value;
       const delayMs = this.#delayMs(settings.hardMs);
-      const isBack = delayMs > 0 && (await this.#fallback.pause(delayMs));
-      if (isBack) {
+      const hasRecovered = delayMs > 0 && (await this.#fallback.pause(delayMs));
+      if (hasRecovered) {
         const again = await this.#claims.first(query, (response) => response, rethrow);
         return this.#resume({ query, claim: again, startedAt: performance.now() }, loader, flight);
       }
@@ -328,7 +328,7 @@ export class Loads<Value> {
         return this.#asLoader([key], () => runLoader(loader, { codec, settings }));
       };
       const { value } = await this.#fallback.run(load, settings.hardMs);
-      if (until > now()) this.#fallbackValues.keep(name, { value, until, successes });
+      if (until > now()) this.#fallbackValues.store(name, { value, until, successes });
       // Without the cache, no invalidations arrive, so one load must serve all callers.
       if (this.#fallback.isOpen) flight.markValidFor(flight.callers);
       return value?.asHit();
@@ -343,7 +343,7 @@ export class Loads<Value> {
 
   /** Refreshes a value that a replica has served stale, unless another caller does. */
   async #refresh(request: LoadQuery<Value>, loader: Loader<Value>): Promise<Value | undefined> {
-    const claim = await this.#claims.toRefresh(request);
+    const claim = await this.#claims.claimRefresh(request);
     if (claim === undefined) return undefined;
     const flight = new Flight<Value | undefined>();
     return this.#loadAndFill(request.key, loader, request.settings, { claim, flight });
@@ -356,7 +356,7 @@ export class Loads<Value> {
     settings: LoadSettings<Value>,
   ): Promise<unknown> {
     const pending = keys.map(async (key, at) => {
-      const claim = await this.#claims.toRefresh(requestOf(key, settings));
+      const claim = await this.#claims.claimRefresh(requestOf(key, settings));
       return claim === undefined ? [] : [{ key, at, claim }];
     });
     return this.#loadMany((await Promise.all(pending)).flat(), loader, settings);
@@ -435,17 +435,17 @@ export class Loads<Value> {
 
   /** The new value if it arrives within `softMs` and does not fail; otherwise the stale one. */
   async #freshOr<Result>(stale: Result, fresh: Promise<Result>, softMs: number): Promise<Result> {
-    const good = fresh.catch((error: unknown) => {
+    const settled = fresh.catch((error: unknown) => {
       const { parts, name: namespace } = this.#host;
       parts.events.emit("loadTrouble", { namespace, what: "served-stale", error });
       return stale;
     });
     if (softMs === 0) return stale;
-    const enough = new AbortController();
-    const waiting = { signal: enough.signal, ref: false };
-    const late = delay(softMs, stale, waiting).catch(() => stale);
-    const value = await Promise.race([good, late]);
-    enough.abort();
+    const controller = new AbortController();
+    const waiting = { signal: controller.signal, ref: false };
+    const timeout = delay(softMs, stale, waiting).catch(() => stale);
+    const value = await Promise.race([settled, timeout]);
+    controller.abort();
     return value;
   }
 }

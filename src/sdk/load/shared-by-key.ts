@@ -38,7 +38,7 @@ export class SharedByKey<Shared> {
     for (; entry !== undefined; entry = entry.next) {
       if (
         entry.hash === hash &&
-        areSame(entry.key, key) &&
+        keysEqual(entry.key, key) &&
         haveSameTimeouts(entry.settings, settings)
       )
         break;
@@ -53,23 +53,23 @@ export class SharedByKey<Shared> {
 
   /** Has no effect if the entry was already removed. */
   delete({ hash }: KeyRequest, shared: Shared): void {
-    const row = hash & (this.#buckets.length - 1);
+    const bucket = hash & (this.#buckets.length - 1);
     let before: Entry<Shared> | undefined;
-    let entry = this.#buckets[row];
+    let entry = this.#buckets[bucket];
     while (entry !== undefined && entry.shared !== shared) {
       before = entry;
       entry = entry.next;
     }
     if (entry === undefined) return;
-    if (before === undefined) this.#buckets[row] = entry.next;
+    if (before === undefined) this.#buckets[bucket] = entry.next;
     else before.next = entry.next;
     this.#count--;
   }
 
   #put(entry: Entry<Shared>): void {
-    const row = entry.hash & (this.#buckets.length - 1);
-    entry.next = this.#buckets[row];
-    this.#buckets[row] = entry;
+    const bucket = entry.hash & (this.#buckets.length - 1);
+    entry.next = this.#buckets[bucket];
+    this.#buckets[bucket] = entry;
   }
 
   #grow(): void {
@@ -96,7 +96,7 @@ export function hashOf(key: Key, slot: Slot): number {
 }
 
 /** A string and its UTF-8 bytes count as different keys. */
-function areSame(one: Key, other: Key): boolean {
+function keysEqual(one: Key, other: Key): boolean {
   if (typeof one === "string" || typeof other === "string") return one === other;
   return Buffer.compare(one, other) === 0;
 }

@@ -181,18 +181,18 @@ export class Router {
       if (direct !== undefined) return direct;
     }
     const shard = this.shardOf(slot);
-    const present = shard?.epoch ?? noEpoch;
+    const current = shard?.epoch ?? noEpoch;
     const tried = new Set<string>();
     for (const one of failed.slice(-failedNodesMax)) {
-      if (one.epoch === present) tried.add(one.address);
+      if (one.epoch === current) tried.add(one.address);
     }
     const primary = this.primaryAddress(shard);
     if (primary !== undefined && !tried.has(primary) && this.#health.admits(primary, now)) {
       const settled = this.#isSettled(shard, now);
-      return { address: primary, epoch: present, latestEpoch: present, settled };
+      return { address: primary, epoch: current, latestEpoch: current, settled };
     }
-    const address = this.#other(shard, tried, now);
-    return { address, epoch: noEpoch, latestEpoch: present, settled: false };
+    const address = this.#pickUntried(shard, tried, now);
+    return { address, epoch: noEpoch, latestEpoch: current, settled: false };
   }
 
   /**
@@ -256,14 +256,14 @@ export class Router {
 
   /** Picks an untried node in round-robin order, for requests without a slot. */
   any(tried: ReadonlySet<string>, now: number): string {
-    return this.#other(undefined, tried, now);
+    return this.#pickUntried(undefined, tried, now);
   }
 
   /**
    * An untried node. In-sync replicas come first, since one of them will be promoted. After a node
    * in another region, a local one comes first, since it knows whether the region is partitioned.
    */
-  #other(shard: ShardView | undefined, tried: ReadonlySet<string>, now: number): string {
+  #pickUntried(shard: ShardView | undefined, tried: ReadonlySet<string>, now: number): string {
     const replicas = (shard?.inSync ?? [])
       .map(({ node }) => this.addressOf(node))
       .filter((address) => address !== undefined);

@@ -118,9 +118,9 @@ export class TopologyWatcher {
         await this.fetch(Math.max(1, deadline - now()));
         return;
       } catch (error) {
-        const mayHelp = error instanceof CacheError && error.retryable && !this.#closed;
+        const mayRetry = error instanceof CacheError && error.retryable && !this.#closed;
         const delay = nextDelay({ attempt, attemptsMax, now: now(), deadline }, backoff);
-        if (!mayHelp || delay === undefined) throw error;
+        if (!mayRetry || delay === undefined) throw error;
         await sleep(delay);
       }
     }

@@ -46,7 +46,7 @@ export type Keep<Value> = (reply: NearReply, value: Value, node: string) => void
 export type CachedItem = Pick<NearItem, "answer" | "fields">;
 
 /** A response that gives its caller a private copy of the value. */
-class OwnResponse implements CachedItem {
+class CopiedItem implements CachedItem {
   readonly #item: NearItem;
   readonly #value: unknown;
 
@@ -110,7 +110,7 @@ export class NearReader<Value> {
     if (options?.maxStalenessMs === undefined && options?.readMode !== "any") return undefined;
     const item = this.find(key, options);
     const value = item?.fields.value;
-    return item && value instanceof StoredForm ? new OwnResponse(item, value.copy()) : item;
+    return item && value instanceof StoredForm ? new CopiedItem(item, value.copy()) : item;
   }
 
   /** Call before a read is sent; undefined if the result cannot be cached. */

@@ -22,11 +22,11 @@ import type { SetOptions, WriteOptions } from "../set-fields.js";
 import type { CallWatch } from "./call-watch.js";
 
 /** Functions that count the hits in a read's result. */
-export const one = (value: unknown): number => (value === undefined ? 0 : 1);
+export const hitCount = (value: unknown): number => (value === undefined ? 0 : 1);
 export const hitsOf = ({ status }: { readonly status: string }): number =>
   status === "HIT" ? 1 : 0;
-export const many = (values: readonly unknown[]): number =>
-  values.reduce<number>((sum, value) => sum + one(value), 0);
+export const hitTotal = (values: readonly unknown[]): number =>
+  values.reduce<number>((sum, value) => sum + hitCount(value), 0);
 
 /** The length of a list argument. The wrapped call validates it. */
 const lengthOf = (list: unknown): number => (Array.isArray(list) ? list.length : 1);
@@ -43,7 +43,7 @@ export class WatchedNamespace<Value> extends NamespaceClient<Value> {
 
   override get(key: Key, options?: GetOptions): Promise<Value | undefined> {
     if (!this.#watch.isOn) return super.get(key, options);
-    return this.#watched("get", () => super.get(key, options), one);
+    return this.#watched("get", () => super.get(key, options), hitCount);
   }
 
   override lookup(key: Key, options?: GetOptions): Promise<Lookup<Value>> {
@@ -53,7 +53,7 @@ export class WatchedNamespace<Value> extends NamespaceClient<Value> {
 
   override getMany(keys: readonly Key[], options?: GetOptions): Promise<(Value | undefined)[]> {
     if (!this.#watch.isOn) return super.getMany(keys, options);
-    return this.#watched("getMany", () => super.getMany(keys, options), many, lengthOf(keys));
+    return this.#watched("getMany", () => super.getMany(keys, options), hitTotal, lengthOf(keys));
   }
 
   override getOrLoad(

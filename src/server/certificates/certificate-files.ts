@@ -3,7 +3,7 @@
 
 import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { savedText } from "../../base/saved-text.js";
+import { decodeTextFile } from "../../base/saved-text.js";
 import { makeDirectory } from "../../platform/make-directory.js";
 import { keyPairIn, PemError } from "../../tls/pem.js";
 import { UsageError } from "../config/flags.js";
@@ -37,7 +37,7 @@ export async function initAuthority(folder: string, days: number): Promise<strin
  */
 export async function renewAuthority(folder: string, days: number): Promise<string> {
   const [certPath, keyPath] = authorityPaths(folder);
-  const before = readPart(certPath);
+  const before = readPem(certPath);
   const { cert, key } = await makeAuthority(days);
   writeAtomically(certPath, cert + before, worldReadable);
   writeSecret(keyPath, key);
@@ -47,7 +47,7 @@ export async function renewAuthority(folder: string, days: number): Promise<stri
 /** Leaves only the current authority in `ca.pem`. */
 export function retireAuthorities(folder: string): string {
   const [certPath] = authorityPaths(folder);
-  writeAtomically(certPath, firstIn(readPart(certPath)), worldReadable);
+  writeAtomically(certPath, firstCertificate(readPem(certPath)), worldReadable);
   return certPath;
 }
 
@@ -58,7 +58,7 @@ export async function writeCertificate(
   { days, to = folder, file }: { days: number; to?: string; file: string },
 ): Promise<string> {
   const [certPath, keyPath] = authorityPaths(folder);
-  const { cert, key } = await issue(authorityIn(certPath, keyPath), subject, days);
+  const { cert, key } = await issue(readAuthority(certPath, keyPath), subject, days);
   makeDirectory(to);
   const path = join(to, `${file}.pem`);
   writeSecret(join(to, `${file}.key`), key);
@@ -72,8 +72,8 @@ export function writeSecret(path: string, text: string): void {
 }
 
 /** Reads the CA's files and normalizes their encoding for signing. */
-function authorityIn(certPath: string, keyPath: string): KeyPair {
-  const textOf = (source: string) => ({ text: readPart(source), source });
+function readAuthority(certPath: string, keyPath: string): KeyPair {
+  const textOf = (source: string) => ({ text: readPem(source), source });
   try {
     const { chain, key } = keyPairIn(textOf(certPath), textOf(keyPath));
     if (key.asymmetricKeyDetails?.namedCurve !== "prime256v1") {
@@ -92,16 +92,16 @@ function authorityPaths(folder: string): [cert: string, key: string] {
 
 /** Replaces a file atomically. */
 function writeAtomically(path: string, text: string, mode: number): void {
-  const part = `${path}.new`;
+  const temporary = `${path}.new`;
   // An existing file would keep its permissions.
-  rmSync(part, { force: true });
-  writeFileSync(part, text, { mode, flag: "wx" });
-  renameSync(part, path);
+  rmSync(temporary, { force: true });
+  writeFileSync(temporary, text, { mode, flag: "wx" });
+  renameSync(temporary, path);
 }
 
-function readPart(path: string): string {
+function readPem(path: string): string {
   try {
-    return savedText(readFileSync(path));
+    return decodeTextFile(readFileSync(path));
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
     const hint = code === "ENOENT" ? "; create a CA with `holdfast cert init`" : "";
@@ -111,6 +111,6 @@ function readPart(path: string): string {
 
 const oneCertificate = /-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----\s*/;
 
-function firstIn(text: string): string {
+function firstCertificate(text: string): string {
   return oneCertificate.exec(text)?.[0] ?? text;
 }

@@ -23,9 +23,9 @@ import {
 const dir = { value: "DIR", help: "directory of the CA and certificates (default: ./certs)" };
 const daysMax = 36_500;
 
-type Verb = { readonly usage: string; readonly summary: string; readonly flags: FlagSpecs };
+type Subcommand = { readonly usage: string; readonly summary: string; readonly flags: FlagSpecs };
 
-const verbs: Readonly<Record<string, Verb>> = {
+const verbs: Readonly<Record<string, Subcommand>> = {
   init: {
     usage: "cert init",
     summary: "Create the CA that signs a cluster's certificates.",
@@ -88,11 +88,11 @@ export async function runCertificates(args: readonly string[]): Promise<string> 
     return `${await make(folder, days(defaultDays.authority))}\n`;
   }
   if (name === undefined) throw new UsageError(`holdfast cert ${verb} needs a name`);
-  const how = { days: days(defaultDays.certificate), file: `${verb}-${name}` };
+  const options = { days: days(defaultDays.certificate), file: `${verb}-${name}` };
   if (verb === "client") {
     const problem = userNameProblem(name);
     if (problem !== undefined) throw new UsageError(problem);
-    return `${await writeCertificate(folder, { kind: "user", name }, how)}\n`;
+    return `${await writeCertificate(folder, { kind: "user", name }, options)}\n`;
   }
   if (!isNodeId(name))
     throw new UsageError(`node ID "${name}" is not 1-64 characters of a-z 0-9 -`);
@@ -103,7 +103,7 @@ export async function runCertificates(args: readonly string[]): Promise<string> 
     1,
     limits.processesMax,
   );
-  return `${await writeCertificate(folder, { kind: "node", name, hosts, processes }, how)}\n`;
+  return `${await writeCertificate(folder, { kind: "node", name, hosts, processes }, options)}\n`;
 }
 
 const hostPattern = /^(?:\*\.)?[A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?$|^[0-9A-Fa-f:.]+$/;

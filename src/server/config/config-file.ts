@@ -3,7 +3,7 @@
 
 import { readFileSync } from "node:fs";
 import { parse, type ValueNode } from "@humanwhocodes/momoa";
-import { savedText } from "../../base/saved-text.js";
+import { decodeTextFile } from "../../base/saved-text.js";
 import { UsageError } from "./flags.js";
 
 /**
@@ -33,7 +33,7 @@ export function readJsonFile(path: string): unknown {
 
 function textOf(path: string): string {
   try {
-    return savedText(readFileSync(path));
+    return decodeTextFile(readFileSync(path));
   } catch (error) {
     throw new UsageError(`cannot read ${path}: ${messageOf(error)}`);
   }

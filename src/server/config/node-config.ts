@@ -106,21 +106,21 @@ const stopMsLimit = 3_600_000;
 
 /** A field's raw text and its source. */
 type Field = { readonly text: string; readonly origin: string };
-type Given = ReadonlyMap<string, Field>;
+type RawFields = ReadonlyMap<string, Field>;
 
 /** Reads flags and the file that they name. @throws {UsageError} describing the problem */
 export function readNodeConfig(flags: Flags, folder: string): NodeConfig {
-  return checked(fieldsIn(flags, folder));
+  return validate(fieldsIn(flags, folder));
 }
 
 /** Returns the raw text of each given field. @throws {UsageError} describing the problem */
 export function readNodeFields(flags: Flags, folder: string): ReadonlyMap<string, string> {
   const fields = fieldsIn(flags, folder);
-  checked(fields);
+  validate(fields);
   return new Map([...fields].map(([name, { text }]) => [name, text]));
 }
 
-function fieldsIn(flags: Flags, folder: string): Given {
+function fieldsIn(flags: Flags, folder: string): RawFields {
   const path = flags.get("config");
   const file = path === undefined ? undefined : resolve(folder, path);
   const fields =
@@ -146,7 +146,7 @@ function expandVariables(path: string): Readonly<Record<string, unknown>> {
  * @throws {UsageError} describing the problem
  */
 export function checkNodeFile(content: Readonly<Record<string, unknown>>, path: string): void {
-  checked(fieldsOf(content, path));
+  validate(fieldsOf(content, path));
 }
 
 function fieldsOf(content: Readonly<Record<string, unknown>>, path: string): Map<string, Field> {
@@ -163,9 +163,9 @@ function fieldIn(folder: string, name: string, given: Field): Field {
   const { origin } = given;
   const text = given.text.trim();
   // Kubernetes leaves `$(NAME)` unexpanded if the variable is undefined.
-  const unfilled = /\$(?:\(\w+\)|\{\w+\})/.exec(text)?.[0];
-  if (unfilled !== undefined) {
-    throw new UsageError(`${origin} is "${text}", but the variable ${unfilled} was not expanded`);
+  const unexpanded = /\$(?:\(\w+\)|\{\w+\})/.exec(text)?.[0];
+  if (unexpanded !== undefined) {
+    throw new UsageError(`${origin} is "${text}", but the variable ${unexpanded} was not expanded`);
   }
   if (text === "" && !nodeFields[name]?.mayBeEmpty) {
     throw new UsageError(`${origin} is empty; give a value or omit it`);
@@ -173,7 +173,7 @@ function fieldIn(folder: string, name: string, given: Field): Field {
   return { text: nodeFields[name]?.isPath ? resolve(folder, text) : text, origin };
 }
 
-function checked(given: Given): NodeConfig {
+function validate(given: RawFields): NodeConfig {
   const text = (name: string): string | undefined => given.get(name)?.text;
   const orDefault = (name: string): string => text(name) ?? nodeFields[name]?.default ?? "";
   const origin = (name: string): string => given.get(name)?.origin ?? `--${name}`;
@@ -204,8 +204,8 @@ function checked(given: Given): NodeConfig {
   const http = optional("http");
   const redis = optional("redis");
   const redisProxy = optional("redisProxy");
-  const isFree = insecureListen || tls !== undefined;
-  for (const one of [listen, http, redis, redisProxy]) if (!isFree) requireLoopback(one);
+  const allowsRemote = insecureListen || tls !== undefined;
+  for (const one of [listen, http, redis, redisProxy]) if (!allowsRemote) requireLoopback(one);
   const memoryBytes = memoryOf(text("memory") ?? defaultMemory(), origin("memory"));
   return {
     id,

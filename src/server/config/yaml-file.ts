@@ -2,7 +2,7 @@
 
 import { readFileSync } from "node:fs";
 import { parse, YAMLParseError } from "yaml";
-import { savedText } from "../../base/saved-text.js";
+import { decodeTextFile } from "../../base/saved-text.js";
 import { pasteProblem, withLineFeeds } from "../../base/yaml-text.js";
 import { UsageError } from "./flags.js";
 import { withVariables } from "./variables.js";
@@ -20,7 +20,7 @@ export function readYaml(
 function parsed(path: string): unknown {
   let text: string;
   try {
-    text = savedText(readFileSync(path));
+    text = decodeTextFile(readFileSync(path));
   } catch (error) {
     throw new UsageError(`cannot read ${path}: ${(error as Error).message}`);
   }

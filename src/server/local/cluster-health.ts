@@ -26,11 +26,11 @@ export type HealthOptions = {
 export async function awaitHealthy(options: HealthOptions): Promise<Status | undefined> {
   const clients = options.addresses.map((address) => clientOf(address, options.secured));
   try {
-    for (let turn = 0; !options.signal.aborted; turn++) {
-      const client = clients[turn % clients.length];
+    for (let attempt = 0; !options.signal.aborted; attempt++) {
+      const client = clients[attempt % clients.length];
       if (client === undefined) return undefined;
       const status = await queryNode(client, adminServiceDefinition.getStatus, {}, requestMsMax);
-      if (!(status instanceof NoResponse) && isWhole(status, options)) return status;
+      if (!(status instanceof NoResponse) && isHealthy(status, options)) return status;
       await pause(pauseMs);
     }
     return undefined;
@@ -39,7 +39,7 @@ export async function awaitHealthy(options: HealthOptions): Promise<Status | und
   }
 }
 
-function isWhole(status: Status, options: HealthOptions): boolean {
+function isHealthy(status: Status, options: HealthOptions): boolean {
   const { shards } = status;
   if (!shards || shards.total === 0 || shards.serving < shards.total) return false;
   const present = new Set(status.nodes.map(({ id }) => id));

@@ -68,10 +68,10 @@ export async function prepareCluster(
   options: ClusterSpec,
   planned: readonly PlannedNode[],
 ): Promise<string[]> {
-  const present = planned.map((node) => readConfig(node.config));
-  const made = present.find((config) => votersIn(config) !== undefined);
+  const current = planned.map((node) => readConfig(node.config));
+  const existing = current.find((config) => votersIn(config) !== undefined);
   const unknown = new Map(planned.map((node) => [node.id, noStore]));
-  for (const [path, config] of configsOf(options, planned, present, unknown)) {
+  for (const [path, config] of configsOf(options, planned, current, unknown)) {
     checkNodeFile(config, path);
   }
   for (const node of planned) await requireUnlocked(node.directory);
@@ -79,9 +79,9 @@ export async function prepareCluster(
   // repeated.
   const stores = new Map<string, StoreId>();
   for (const node of planned) stores.set(node.id, await formatStore(node.directory));
-  for (const [path, config] of configsOf(options, planned, present, stores))
+  for (const [path, config] of configsOf(options, planned, current, stores))
     writeConfig(path, config);
-  return made === undefined ? [] : ignoredOptions(options, made);
+  return existing === undefined ? [] : ignoredOptions(options, existing);
 }
 
 /** A placeholder for the identity of a store that does not exist yet. */
@@ -91,20 +91,23 @@ const noStore = storeId("0".repeat(32));
 function configsOf(
   options: ClusterSpec,
   planned: readonly PlannedNode[],
-  present: readonly (ConfigFile | undefined)[],
+  current: readonly (ConfigFile | undefined)[],
   stores: ReadonlyMap<string, StoreId>,
 ): [string, ConfigFile][] {
-  const made = present.find((config) => votersIn(config) !== undefined);
-  const voters = (votersIn(made) ?? newVoters(options, stores)).map((voter) => {
+  const existing = current.find((config) => votersIn(config) !== undefined);
+  const voters = (votersIn(existing) ?? newVoters(options, stores)).map((voter) => {
     const address = planned.find((node) => node.id === voter.id)?.address ?? voter.address;
     return { ...voter, address };
   });
   return planned.map((node, at) => {
     const region = options.regions?.[at];
     const location = region === undefined ? {} : { region };
-    const before = { ...fixedSettingsIn(made ?? {}), ...present[at], ...location };
+    const before = { ...fixedSettingsIn(existing ?? {}), ...current[at], ...location };
     const config = configOf(options, node, voters, before);
-    return [node.config, made === undefined ? { ...config, ...fixedSettingsIn(options) } : config];
+    return [
+      node.config,
+      existing === undefined ? { ...config, ...fixedSettingsIn(options) } : config,
+    ];
   });
 }
 
@@ -119,13 +122,13 @@ function fixedSettingsIn(from: { readonly [field: string]: unknown }): ConfigFil
   return Object.fromEntries(fields.map(({ field }) => [field, from[field]]));
 }
 
-function ignoredOptions(options: ClusterSpec, made: ConfigFile): string[] {
+function ignoredOptions(options: ClusterSpec, existing: ConfigFile): string[] {
   const lines: string[] = [];
   for (const { flag, field } of fixed) {
-    const [wanted, present] = [options[field], made[field]];
-    if (wanted === undefined || present === undefined || wanted === present) continue;
+    const [wanted, current] = [options[field], existing[field]];
+    if (wanted === undefined || current === undefined || wanted === current) continue;
     lines.push(
-      `${flag} ${wanted} is ignored: the cluster in ${options.data} was made with ${present}; ` +
+      `${flag} ${wanted} is ignored: the cluster in ${options.data} was made with ${current}; ` +
         "to create a new cluster, use another --data",
     );
   }
@@ -185,7 +188,7 @@ function configOf(
   options: ClusterSpec,
   node: PlannedNode,
   voters: readonly Voter[],
-  present: ConfigFile,
+  current: ConfigFile,
 ): ConfigFile {
   return {
     region: "local",
@@ -194,7 +197,7 @@ function configOf(
     leaseMs: 1000,
     shards: defaultShardCount(options.nodes),
     peers: {},
-    ...present,
+    ...current,
     id: node.id,
     data: node.directory,
     listen: node.address,

@@ -20,7 +20,7 @@ import { type Flags, UsageError } from "../config/flags.js";
 import { clientOf, NoResponse, queryNode } from "../node/query-node.js";
 import { type ClusterSpec, planCluster } from "./cluster-plan.js";
 import { credentialsFolder, isSecured } from "./credential-paths.js";
-import { administrator } from "./local-credentials.js";
+import { adminCredentials } from "./local-credentials.js";
 import { mainModule } from "./node-process.js";
 import { watchParent } from "./parent-watch.js";
 
@@ -115,7 +115,7 @@ async function link(region: Region, all: readonly Region[], children: ChildProce
   const { data, secure } = region.spec;
   const client = clientOf(
     region.addresses[0] ?? "",
-    secure ? await administrator(data) : undefined,
+    secure ? await adminCredentials(data) : undefined,
   );
   const { getCluster, setNamespace } = adminServiceDefinition;
   const [file, log] = [join(data, "link.yaml"), join(data, "link.log")];

@@ -36,22 +36,22 @@ export async function prepareCredentials(
   const days = defaultDays.certificate;
   const hosts = ["localhost", "127.0.0.1", "::1"];
   for (const { id, directory } of nodes) {
-    if (isPersistent(join(directory, "node.pem"))) continue;
+    if (isFresh(join(directory, "node.pem"))) continue;
     const subject = { kind: "node", name: id, hosts } as const;
     await writeCertificate(folder, subject, { days, to: directory, file: "node" });
   }
-  if (isPersistent(join(folder, "client.pem"))) return;
+  if (isFresh(join(folder, "client.pem"))) return;
   await writeCertificate(folder, { kind: "user", name: adminName }, { days, file: "client" });
 }
 
-function isPersistent(path: string): boolean {
+function isFresh(path: string): boolean {
   if (!existsSync(path)) return false;
   const { validTo } = new X509Certificate(readFileSync(path));
   return Date.parse(validTo) - Date.now() > renewalDays * dayMs;
 }
 
 /** Connects as the administrator, by certificate. */
-export async function administrator(data: string): Promise<ChannelCredentials> {
+export async function adminCredentials(data: string): Promise<ChannelCredentials> {
   const folder = credentialsFolder(data);
   const [cert, key] = [join(folder, "client.pem"), join(folder, "client.key")];
   return credentialsFor(await TlsMaterial.open({ cert, key, ca: join(folder, "ca.pem") }));
@@ -68,13 +68,13 @@ export async function ensureToken(data: string, addresses: readonly string[]): P
   const token = tokenText(id, randomBytes(32).toString("base64url"));
   const hash = createHash("sha256").update(token).digest("hex");
   const request = { name: adminName, id, hash, requestId: randomBytes(16).toString("hex") };
-  const secured = await administrator(data);
+  const secured = await adminCredentials(data);
   const clients = addresses.map((address) => clientOf(address, secured));
   const endsAt = Date.now() + tokenMsMax;
   let why = "no node responded";
   try {
-    for (let turn = 0; Date.now() < endsAt; turn++) {
-      const client = clients[turn % clients.length];
+    for (let attempt = 0; Date.now() < endsAt; attempt++) {
+      const client = clients[attempt % clients.length];
       if (client === undefined) break;
       const listed = await queryNode(client, admin.listUsers, {}, requestMsMax);
       if (!(listed instanceof NoResponse)) {

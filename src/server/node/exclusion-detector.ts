@@ -29,7 +29,7 @@ export class ExclusionDetector {
     node.onTick((now) => this.#check(now));
   }
 
-  get isSure(): boolean {
+  get isExcluded(): boolean {
     const { first, again } = timeoutMs;
     return this.#now() >= after(this.#includedAt, this.#hasServed ? again : first);
   }

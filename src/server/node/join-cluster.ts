@@ -65,14 +65,14 @@ export async function withClusterVoters(
   using material = config.tls && (await openMaterial(config));
   const plainToo = config.tls?.optional === true;
   const tls = material && new TlsListener({ material, plainToo });
-  await using room = await StartupServer.open(config.http, tls);
+  await using server = await StartupServer.open(config.http, tls);
   // During a migration to TLS, some nodes may not have it yet.
   const methods = [
     ...(material === undefined ? [] : [() => credentialsFor(material)]),
     ...(material === undefined || plainToo ? [credentials.createInsecure] : []),
   ];
   for (;;) {
-    const search = await clusterAmong(addresses, methods, isKnown ? undefined : id);
+    const search = await findCluster(addresses, methods, isKnown ? undefined : id);
     if (search.kind === "cluster") {
       makeDirectory(data);
       writeFileSync(`${file}.new`, `${JSON.stringify(search.voters, undefined, 2)}\n`, {
@@ -88,18 +88,18 @@ export async function withClusterVoters(
       return { ...config, join: addresses.join(","), voters, founders: [] };
     }
     if (config.join !== undefined && waitedMs >= timeoutMs[kind]) {
-      throw givenUp(kind, config.join, what);
+      throw joinError(kind, config.join, what);
     }
-    room.reason = `is waiting to join: ${what}`;
+    server.reason = `is waiting to join: ${what}`;
     if (waitedMs >= reportAfterMs && what !== printed) {
       printed = what;
-      print(`${id} ${room.reason}`);
+      print(`${id} ${server.reason}`);
     }
     await new Promise((resolve) => setTimeout(resolve, pauseMs));
   }
 }
 
-function givenUp(kind: "silent" | "leaderless", addresses: string, what: string): Error {
+function joinError(kind: "silent" | "leaderless", addresses: string, what: string): Error {
   if (kind === "leaderless") return new CacheError("NO_LEADER", what);
   return new UsageError(`cannot join a cluster at --join ${addresses}: ${what}`);
 }
@@ -109,32 +109,32 @@ function readVoters(file: string): readonly ConfiguredVoter[] {
 }
 
 /** The first cluster with a leader at these addresses, or else the most informative response. */
-async function clusterAmong(
+async function findCluster(
   addresses: readonly string[],
   methods: readonly (() => ChannelCredentials)[],
-  newcomer: string | undefined,
+  newId: string | undefined,
 ): Promise<SearchResult> {
-  let nearest: SearchResult | undefined;
+  let best: SearchResult | undefined;
   for (const address of addresses) {
     for (const method of methods) {
-      const search = await clusterAt(address, method(), newcomer);
+      const search = await clusterAt(address, method(), newId);
       if (search.kind === "cluster") return search;
-      if (nearest?.kind !== "leaderless") nearest = search;
+      if (best?.kind !== "leaderless") best = search;
     }
   }
-  const isOnlyOne = nearest?.kind === "leaderless" || addresses.length === 1;
-  if (nearest !== undefined && isOnlyOne) return nearest;
+  const isOnlyOne = best?.kind === "leaderless" || addresses.length === 1;
+  if (best !== undefined && isOnlyOne) return best;
   return { kind: "silent", what: `no response from ${addresses.join(", ")}` };
 }
 
 /**
  * The voters according to the node at this address.
- * @param newcomer the new node's name, which no live node may have
+ * @param newId the new node's name, which no live node may have
  */
 async function clusterAt(
   address: string,
   secured: ChannelCredentials,
-  newcomer: string | undefined,
+  newId: string | undefined,
 ): Promise<SearchResult> {
   const client = clientOf(address, secured);
   const status = await queryNode(client, admin.getStatus, {}, requestMsMax);
@@ -142,9 +142,9 @@ async function clusterAt(
   client.close();
   if (status instanceof NoResponse) return { kind: "silent", what: `${address}: ${status.why}` };
   if (raft instanceof NoResponse) return { kind: "silent", what: `${address}: ${raft.why}` };
-  const taken = status.nodes.find((node) => node.id === newcomer && (node.pid ?? 0) > 0);
+  const taken = status.nodes.find((node) => node.id === newId && (node.pid ?? 0) > 0);
   if (taken !== undefined) {
-    throw new UsageError(`node ID ${newcomer} is in use at ${taken.address}; choose another --id`);
+    throw new UsageError(`node ID ${newId} is in use at ${taken.address}; choose another --id`);
   }
   const voters = raft.members.filter((member) => member.voter).map(voterOf);
   if (status.clusterId === "" || (status.leader ?? "") === "" || voters.length === 0) {

@@ -38,7 +38,7 @@ const totals = [
  * Metric names of the first release: all are gauges, and the replicas of all roles are summed. They
  * are kept for existing dashboards.
  */
-const formerNames = {
+const legacyNames = {
   items: "items",
   bytes: "bytes",
   hits: "hits",
@@ -89,7 +89,7 @@ export async function measureNode(
   showRegion(node, metrics);
   const slices = new Slices();
   const counted = [...(await countsByName(node, byNamespace, slices))];
-  for (const show of [showContents, showTotals, showFormerNames]) {
+  for (const show of [showContents, showTotals, showLegacyNames]) {
     if (slices.isOver) await slices.pause();
     show(counted, metrics);
   }
@@ -177,9 +177,9 @@ function showTotals(counted: readonly Counted[], metrics: PrometheusMetrics): vo
   }
 }
 
-function showFormerNames(counted: readonly Counted[], metrics: PrometheusMetrics): void {
+function showLegacyNames(counted: readonly Counted[], metrics: PrometheusMetrics): void {
   const help = "Deprecated; use the metrics with a role, a result or _total.";
-  for (const [count, name] of entriesOf(formerNames)) {
+  for (const [count, name] of entriesOf(legacyNames)) {
     const rows = counted.map(([namespace, counts]) => {
       return { labels: { namespace }, value: bothRoles(counts)[count] };
     });

@@ -21,7 +21,7 @@ export class RequestGauges {
   }
 
   measure(metrics: PrometheusMetrics): void {
-    this.#meter.tidy();
+    this.#meter.prune();
     const failures = Array.from(this.#rows(), (row) => {
       return { labels: labelsOf(row), value: row.failures };
     });

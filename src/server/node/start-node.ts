@@ -23,7 +23,7 @@ import type { ArenaOptions } from "../../cache/memory/arena.js";
 import { NodeDriver } from "../../driver/node.js";
 import type { NodeOptions } from "../../driver/node-options.js";
 import type { cache as messages } from "../../gen/messages.js";
-import { spokenVersions } from "../../model/cluster-version.js";
+import { supportedVersions } from "../../model/cluster-version.js";
 import type { LinkHealth } from "../../model/links.js";
 import { settingsForLease } from "../../model/settings.js";
 import { busyShare } from "../../platform/busy-share.js";
@@ -51,7 +51,7 @@ import type { RequestMeter } from "../../service/traffic/request-meter.js";
 import { advertisedListener } from "../config/address.js";
 import type { NodeConfig } from "../config/node-config.js";
 import { guardOf, insecurityOf, openTls } from "../config/node-security.js";
-import { StepEngine } from "../step-world.js";
+import { StepEngine } from "../step-engine.js";
 import { adaptLeases } from "./adaptive-lease.js";
 import { ClusterGauges } from "./cluster-gauges.js";
 import { ExclusionDetector } from "./exclusion-detector.js";
@@ -135,7 +135,7 @@ async function compose(
 ): Promise<RunningNode> {
   const { id: self, advertise: address } = config;
   const process = randomIdentity.unique();
-  const facts = { versions: spokenVersions, holdsVersion: !config.autoUpgrade, process };
+  const facts = { versions: supportedVersions, holdsVersion: !config.autoUpgrade, process };
   const tls = await openTls(config, { logger, metrics });
   const transport = new TcpPeerTransport({ self, address, facts, logger, metrics, tls });
   const syncs = new Latencies();
@@ -194,7 +194,7 @@ async function compose(
     logger.info("node stopped");
     logger.flush();
   };
-  return { node, logger, leave: leaving(node, grpc, redis), ...endings(node, stop) };
+  return { node, logger, leave: leaving(node, grpc, redis), ...shutdown(node, stop) };
 }
 
 function logStart(config: NodeConfig, logger: NodeParts["logger"]): void {
@@ -246,13 +246,13 @@ function topologyOf(node: NodeDriver): ConstructorParameters<typeof GrpcServer>[
 /** Milliseconds for the handover after a signal. */
 const handOverMs = 3000;
 /** The assumed throughput of a slow disk, for reserving time to write the checkpoint. */
-const writtenPerMs = 50_000;
+const diskBytesPerMs = 50_000;
 
 function leaving(node: NodeDriver, grpc: GrpcServer, redis: RedisListener): RunningNode["leave"] {
   return async (stopMsMax) => {
     grpc.health.set("NOT_SERVING");
     const now = systemClock.now();
-    const writeMs = node.options.engine.bytesUsed() / writtenPerMs;
+    const writeMs = node.options.engine.bytesUsed() / diskBytesPerMs;
     const spareMs = stopMsMax - writeMs - syncMs;
     const copyMs = Math.max(handOverMs, spareMs);
     const until = after(now, Math.min(handOverMs, stopMsMax));
@@ -309,7 +309,7 @@ function httpServer(
   const journalSyncs = [{ labels: {}, latencies: node.disk.journalSyncs }];
   metrics.addDurations("holdfast_journal_sync_seconds", () => journalSyncs);
   const cluster = new ClusterGauges(node, admin.delays);
-  const outside = new ExclusionDetector(node);
+  const exclusion = new ExclusionDetector(node);
   metrics.gauge("holdfast_build_info", 1, { version: releaseVersion(), node: node.self });
   return new HttpServer({
     guard,
@@ -318,7 +318,7 @@ function httpServer(
     notReady: () => notReady(node, startUp),
     unhealthy: (isLate) => unhealthy(node, isLate),
     metricsType: metrics.contentType,
-    isOutside: () => outside.isSure,
+    isOutside: () => exclusion.isExcluded,
     metrics: async (seen) => {
       await measureNode(node, { cache, metrics, byNamespace });
       measureFlushes(flushes, metrics);
@@ -363,7 +363,7 @@ function redisListener(
 const syncMs = 1000;
 
 /** The shutdown steps. A second call of either waits for the first. */
-function endings(node: NodeDriver, stop: () => Promise<void>): Pick<RunningNode, "seal" | "stop"> {
+function shutdown(node: NodeDriver, stop: () => Promise<void>): Pick<RunningNode, "seal" | "stop"> {
   let sealed: Promise<void> | undefined;
   let stopped: Promise<void> | undefined;
   return {
@@ -371,13 +371,13 @@ function endings(node: NodeDriver, stop: () => Promise<void>): Pick<RunningNode,
       const deadline = after(systemClock.now(), budgetMs - syncMs);
       sealed ??= new Promise((done) => {
         // The disk may hang, but the shutdown must not wait longer.
-        const late = setTimeout(() => {
+        const timer = setTimeout(() => {
           const reason = "timed out waiting for the disk";
           node.options.ports.logger.warn("shutdown checkpoint failed", { reason });
           done();
         }, budgetMs);
         node.seal(deadline, () => {
-          clearTimeout(late);
+          clearTimeout(timer);
           done();
         });
       });

@@ -16,15 +16,15 @@ export class StartupServer implements AsyncDisposable {
    * @param tls wraps connections in TLS; by default they are plaintext
    */
   static async open(address: string, tls?: Pick<TlsListener, "secured">): Promise<StartupServer> {
-    const room = new StartupServer();
-    if (address === "" || (await busyAddresses([address])).length > 0) return room;
-    room.#server = new HttpServer({
-      notReady: () => room.reason,
+    const server = new StartupServer();
+    if (address === "" || (await busyAddresses([address])).length > 0) return server;
+    server.#server = new HttpServer({
+      notReady: () => server.reason,
       metricsType: "text/plain",
       metrics: () => Promise.resolve(""),
     });
-    await room.#server.listen(address, tls && ((receive) => tls.secured(receive)));
-    return room;
+    await server.#server.listen(address, tls && ((receive) => tls.secured(receive)));
+    return server;
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -93,7 +93,7 @@ export type AdminServiceOptions = {
   ) => void;
 };
 
-const nothing = new Uint8Array(0);
+const emptyPayload = new Uint8Array(0);
 /** The timeout for other nodes' reports. */
 const reportMs = 1000;
 
@@ -151,7 +151,7 @@ export class AdminService {
     const isFull = this.#node.state.clusterVersion >= fullReportsSince;
     const request = {
       method: "status",
-      payload: isFull ? Uint8Array.of(fullReportsSince) : nothing,
+      payload: isFull ? Uint8Array.of(fullReportsSince) : emptyPayload,
       deadline,
       decode: (isFull ? fullNodeReport : nodeReport).decode,
     } as const;
@@ -186,9 +186,9 @@ export class AdminService {
   /** Proposes a command and waits until it is applied here. */
   change(command: Command, options: AdminChangeOptions, respond: (changed: Changed) => void): void {
     const needed = firstVersionOf(command.kind);
-    const present = this.#node.state.clusterVersion;
-    if (present < needed) {
-      respond({ ok: false, error: needsVersion("this", { needed, present }) });
+    const current = this.#node.state.clusterVersion;
+    if (current < needed) {
+      respond({ ok: false, error: needsVersion("this", { needed, present: current }) });
       return;
     }
     if (options.dryRun === true) {
@@ -249,27 +249,27 @@ export class AdminService {
     if (this.#node.isUpToDate) {
       const planned = this.#planOf(request, options.requestId, this.#node.state);
       if (planned.kind === "change") {
-        this.#setUnlessUsed(planned.command, options, respond);
+        this.#setIfAllowed(planned.command, options, respond);
         return;
       }
     }
     this.read(options.deadline, (state, asOf) => {
       const planned = this.#planOf(request, options.requestId, state);
-      if (planned.kind === "change") this.#setUnlessUsed(planned.command, options, respond);
+      if (planned.kind === "change") this.#setIfAllowed(planned.command, options, respond);
       else if (planned.kind === "answered") respond(planned.changed);
       else respond({ ok: false, error: refusalAsOf(planned.error, asOf) });
     });
   }
 
   /** Rejects a change of `one_slot` if the namespace has keys, since keys cannot change slots. */
-  #setUnlessUsed(
+  #setIfAllowed(
     command: SetNamespace,
     options: AdminChangeOptions,
     respond: (changed: Changed) => void,
   ): void {
     const { name, config } = command;
-    const present = this.#node.state.namespaces.get(name)?.config.oneSlot;
-    if (config.oneSlot === (present ?? config.oneSlot) || this.#hasKeys === undefined) {
+    const current = this.#node.state.namespaces.get(name)?.config.oneSlot;
+    if (config.oneSlot === (current ?? config.oneSlot) || this.#hasKeys === undefined) {
       this.change(command, options, respond);
       return;
     }
@@ -289,16 +289,16 @@ export class AdminService {
     const changed = earlierResultOf(state, requestId);
     if (changed !== undefined) return { kind: "answered", changed };
     const { name } = request;
-    const present = state.namespaces.get(name);
-    if (present === undefined) {
+    const current = state.namespaces.get(name);
+    if (current === undefined) {
       const error = new CacheError("UNKNOWN_NAMESPACE", `namespace "${name}" does not exist`);
       return { kind: "refused", error };
     }
-    const parsed = this.#configOf(request.config, present.config);
+    const parsed = this.#configOf(request.config, current.config);
     if (!parsed.ok) return { kind: "answered", changed: parsed };
     // Fields that are not named keep the values read here, so the change must apply to exactly this
     // version.
-    const expectVersion = present.version;
+    const expectVersion = current.version;
     if (request.expectVersion !== 0 && request.expectVersion !== expectVersion) {
       const actual = `the settings of namespace ${name} are at version ${expectVersion}`;
       const error = new CacheError(
@@ -321,10 +321,13 @@ export class AdminService {
     const list = Object.entries(assignments).map(([field, value]) => `${field}=${value}`);
     const parsed = parseNamespaceAssignments(list, base);
     if (!parsed.ok) return refusedChange("INVALID_ARGUMENT", parsed.problems.join("; "));
-    const present = this.#node.state.clusterVersion;
-    const tooNew = tooNewIn(parsed.config, present);
+    const current = this.#node.state.clusterVersion;
+    const tooNew = tooNewIn(parsed.config, current);
     if (tooNew === undefined) return parsed;
-    return { ok: false, error: needsVersion(tooNew.what, { needed: tooNew.needed, present }) };
+    return {
+      ok: false,
+      error: needsVersion(tooNew.what, { needed: tooNew.needed, present: current }),
+    };
   }
 
   /** Hands a shard over to another in-sync replica and waits for completion. */
@@ -371,8 +374,8 @@ export class AdminService {
     const isEffective = (): boolean => {
       // ⚑ effective-once-known
       if (this.#node.state.appliedIndex < request.version) return false;
-      const present = record();
-      return present === undefined || present.effectiveVersion >= request.version;
+      const current = record();
+      return current === undefined || current.effectiveVersion >= request.version;
     };
     this.#waiters.wait(isEffective, deadline, (effective) => {
       respond({ effective, version: record()?.effectiveVersion ?? request.version });

@@ -16,7 +16,7 @@ const propagationMsMax = 1000;
 
 /** The index of the entry to wait for. */
 const appliedRequest = message(struct({ index: counter() }));
-const nothing = new Uint8Array(0);
+const emptyPayload = new Uint8Array(0);
 
 export class ChangePropagation {
   readonly #node: NodeDriver;
@@ -31,7 +31,7 @@ export class ChangePropagation {
     const { clock } = this.#node.options.ports;
     this.#node.calls.serve("applied", ({ payload, remaining, reply }) => {
       const { index } = appliedRequest.decode(payload);
-      this.#admin.whenApplied(index, after(clock.now(), remaining), () => reply(nothing));
+      this.#admin.whenApplied(index, after(clock.now(), remaining), () => reply(emptyPayload));
     });
   }
 

@@ -170,9 +170,9 @@ export class ClusterAdmin {
   /** Raises the cluster version by one, unless a node does not support the next one. */
   upgrade(reason: string, options: AdminChangeOptions, respond: (changed: Changed) => void): void {
     const { self, upgrade, state } = this.#node;
-    const remembered = earlierResultOf(state, options.requestId);
-    if (remembered !== undefined) {
-      respond(remembered);
+    const previous = earlierResultOf(state, options.requestId);
+    if (previous !== undefined) {
+      respond(previous);
       return;
     }
     const next = upgrade.next();

@@ -101,7 +101,7 @@ export class ClusterWatch {
   #requestTraffic(now: Instant): void {
     const { node, history } = this.#parts;
     const { traffic } = this.#watched;
-    const own = history.since(traffic.wantedOf(node.self));
+    const own = history.since(traffic.firstOpenSlot(node.self));
     traffic.take(node.self, own);
     traffic.forget(own.present - slotsMax);
     const { nodes, shards, clusterVersion } = node.state;
@@ -112,7 +112,7 @@ export class ClusterWatch {
       if (id === node.self || state === "GONE") continue;
       const request = {
         method,
-        payload: trafficRequest.encode({ from: traffic.wantedOf(id) }),
+        payload: trafficRequest.encode({ from: traffic.firstOpenSlot(id) }),
         deadline: earlier(after(now, responseMs), this.#trafficAt),
         decode: answer.decode,
       } as const;

@@ -38,7 +38,7 @@ export function refusalAsOf(error: CacheError, { confirmed }: StateAge): CacheEr
 /** The index that the leader confirmed, or undefined if the node is not the leader. */
 export const readIndexResponse = message(optional(counter()));
 
-const nothing = new Uint8Array(0);
+const emptyPayload = new Uint8Array(0);
 /** Milliseconds that a read waits for the leader before it uses the local state. */
 const barrierMs = 1000;
 
@@ -104,7 +104,7 @@ export class ControlReader {
     const request = {
       to: leader,
       method: "read-index",
-      payload: nothing,
+      payload: emptyPayload,
       deadline,
       decode: readIndexResponse.decode,
     } as const;

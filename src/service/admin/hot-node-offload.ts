@@ -30,7 +30,7 @@ export type HotNodeOffloadOptions = {
   readonly hotKeys: Pick<HotKeyReports, "query">;
 };
 
-const everyMs = 2000;
+const intervalMs = 2000;
 /** The interval after a check that found all nodes below the idle threshold. */
 const idleMs = 6000;
 const idleUtilization = 0.03;
@@ -68,10 +68,10 @@ export function offloadOf(
       .map(({ node }) => ({ node, busy: work.get(node)?.busy ?? 1 }))
       .filter(({ busy }) => busy <= own.busy * targetShare)
       .sort((a, b) => a.busy - b.busy);
-    const [helper] = targets;
+    const [target] = targets;
     const count = requests.get(shard) ?? 0;
-    if (helper === undefined || count <= (best?.requests ?? 0)) continue;
-    best = { shard, from, to: helper.node, requests: count };
+    if (target === undefined || count <= (best?.requests ?? 0)) continue;
+    best = { shard, from, to: target.node, requests: count };
   }
   return best && { shard: best.shard, from, to: best.to };
 }
@@ -93,13 +93,13 @@ export class HotNodeOffload {
   #tick(now: Instant): void {
     const { node, hotKeys } = this.#options;
     if (now < this.#nextAt) return;
-    this.#nextAt = after(now, everyMs);
+    this.#nextAt = after(now, intervalMs);
     if (node.leader !== node.self) {
       this.#overloadedChecks.clear();
       this.#offloaded.clear();
       return;
     }
-    hotKeys.query(after(now, everyMs), (response) => {
+    hotKeys.query(after(now, intervalMs), (response) => {
       if (node.leader !== node.self || response instanceof CacheError) return;
       const isIdle = [...response.busy.values()].every((busy) => busy < idleUtilization);
       if (isIdle && response.keys.length + this.#offloaded.size === 0)
@@ -125,7 +125,7 @@ export class HotNodeOffload {
   }
 
   #offloadFrom(from: NodeId, work: ReadonlyMap<NodeId, NodeWork>, now: Instant): void {
-    this.#options.resharding.reports(after(now, everyMs), (state, reports) => {
+    this.#options.resharding.reports(after(now, intervalMs), (state, reports) => {
       const requests = new Map([...reports].map(([shard, one]) => [shard, one.requests]));
       const offload = offloadOf(from, state, work, requests);
       if (offload !== undefined) this.#handOver(offload, false, now);
@@ -163,7 +163,7 @@ export class HotNodeOffload {
   #handOver({ shard, from, to }: Offload, isBack: boolean, now: Instant): void {
     const { node, admin } = this.#options;
     const reason = isBack ? `${to} no longer has a hot key` : `${from} has a hot key`;
-    const options = { requestId: "", basisIndex: 0, deadline: after(now, 2 * everyMs) };
+    const options = { requestId: "", basisIndex: 0, deadline: after(now, 2 * intervalMs) };
     admin.failoverShard({ shard, to, reason, relieves: true }, options, ({ ok }) => {
       node.options.ports.logger.info("transferred a primary to balance hot key load", {
         shard,

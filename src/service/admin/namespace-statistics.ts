@@ -73,7 +73,7 @@ export class NamespaceStatistics {
    * Queries all nodes and responds within about a second. Fails with UNKNOWN_NAMESPACE if the
    * namespace does not exist.
    */
-  ask(
+  query(
     request: StatsRequest,
     deadline: Instant,
     respond: (response: Statistics | CacheError) => void,

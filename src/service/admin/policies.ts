@@ -84,9 +84,9 @@ export class Policies {
   ): void {
     const fail = (error: CacheError): void => respond({ ok: false, error });
     this.#read(options.deadline, fail, (state) => {
-      const remembered = earlierResultOf(state, options.requestId);
-      if (remembered !== undefined) {
-        respond(remembered);
+      const previous = earlierResultOf(state, options.requestId);
+      if (previous !== undefined) {
+        respond(previous);
         return;
       }
       this.#prepare(request, state, options, (plan) => {

@@ -51,7 +51,7 @@ type Respond = (changed: Changed) => void;
 
 /** The timeout for other nodes' reports. */
 const reportMs = 1000;
-const nothing = new Uint8Array(0);
+const emptyPayload = new Uint8Array(0);
 
 export class Resharding {
   readonly #node: NodeDriver;
@@ -70,7 +70,7 @@ export class Resharding {
 
   /** Moves a replica to another node; `from` empty means the primary's. */
   moveShard(request: MoveRequest, options: AdminChangeOptions, respond: Respond): void {
-    this.#make(options, respond, (state) => moveCommand(state, request));
+    this.#propose(options, respond, (state) => moveCommand(state, request));
   }
 
   /** The move that {@link moveShard} would start now, or its refusal. */
@@ -98,7 +98,7 @@ export class Resharding {
     options: AdminChangeOptions,
     respond: Respond,
   ): void {
-    this.#make(options, respond, (state) => {
+    this.#propose(options, respond, (state) => {
       const { id, slots } = shardOf(state, request.shard);
       const at = request.at ?? Math.ceil((slots.lo + slots.hi + 1) / 2);
       const { reason, isAutomatic } = request;
@@ -112,7 +112,7 @@ export class Resharding {
     options: AdminChangeOptions,
     respond: Respond,
   ): void {
-    this.#make(options, respond, (state) => {
+    this.#propose(options, respond, (state) => {
       const [needed, present] = [firstVersionOf("begin-merge"), state.clusterVersion];
       if (present < needed) throw needsVersion("merging shards", { needed, present });
       const at = boundaryOf(shardOf(state, request.shard), shardOf(state, request.other), state);
@@ -127,7 +127,7 @@ export class Resharding {
     respond: Respond,
   ): void {
     const begin = (refusal: CacheError | undefined): void =>
-      this.#make(options, respond, (state) => {
+      this.#propose(options, respond, (state) => {
         const node: Member = memberOf(nodeOf(state, request.node));
         if (refusal !== undefined) throw refusal;
         return { kind: "begin-drain", node, reason: request.reason };
@@ -141,7 +141,7 @@ export class Resharding {
     options: AdminChangeOptions,
     respond: Respond,
   ): void {
-    this.#make(options, respond, (state) => {
+    this.#propose(options, respond, (state) => {
       const items: readonly MoveItem[] = planOf(state, request.onto);
       if (items.length === 0)
         throw new CacheError("CONFLICT", "the cluster is balanced: nothing to move");
@@ -211,7 +211,7 @@ export class Resharding {
       others.delete(this.#node.self);
       const request = {
         method: "transfers",
-        payload: only === undefined ? nothing : transferRequest.encode([...only]),
+        payload: only === undefined ? emptyPayload : transferRequest.encode([...only]),
         deadline: after(this.#node.options.ports.clock.now(), reportMs),
         decode: transferResponse.decode,
       } as const;
@@ -223,20 +223,20 @@ export class Resharding {
   }
 
   /** Reads the state, builds a command from it, and proposes the command. */
-  #make(
+  #propose(
     options: AdminChangeOptions,
     respond: Respond,
-    make: (state: ControlState) => Command,
+    build: (state: ControlState) => Command,
   ): void {
     this.#admin.read(options.deadline, (state, asOf) => {
-      const remembered = earlierResultOf(state, options.requestId);
-      if (remembered !== undefined) {
-        respond(remembered);
+      const previous = earlierResultOf(state, options.requestId);
+      if (previous !== undefined) {
+        respond(previous);
         return;
       }
       let command: Command;
       try {
-        command = make(state);
+        command = build(state);
       } catch (error) {
         if (!(error instanceof CacheError)) throw error;
         respond({ ok: false, error: refusalAsOf(error, asOf) });

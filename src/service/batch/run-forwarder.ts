@@ -40,10 +40,10 @@ export class RunForwarder {
   executor: FrameExecutor | undefined;
   readonly #node: DataNode;
   #unsent: Frame[] = [];
-  readonly #awaited = new Set<Frame>();
+  readonly #pending = new Set<Frame>();
   /** In-flight commands per node, so that a stalled node cannot exhaust the others' limit. */
   readonly #inFlight = new Map<NodeId, number>();
-  #mapSeen: ShardMap | undefined;
+  #lastMap: ShardMap | undefined;
 
   constructor(node: DataNode) {
     this.#node = node;
@@ -109,7 +109,7 @@ export class RunForwarder {
     const { to, begun, commands } = frame;
     const payload = encodeFrame(commands, this.identities);
     const deadline = after(begun, limits.defaultDeadlineMs);
-    this.#awaited.add(frame);
+    this.#pending.add(frame);
     this.#inFlight.set(to, (this.#inFlight.get(to) ?? 0) + commands.length);
     if (hasMoved(frame, this.#node.map())) {
       this.#end(frame, "declined");
@@ -127,13 +127,13 @@ export class RunForwarder {
   /** After a failover, commands need not wait for the former primary. */
   #followMap(): void {
     const map = this.#node.map();
-    if (map === this.#mapSeen) return;
-    this.#mapSeen = map;
-    for (const frame of this.#awaited) if (hasMoved(frame, map)) this.#end(frame, "unknown");
+    if (map === this.#lastMap) return;
+    this.#lastMap = map;
+    for (const frame of this.#pending) if (hasMoved(frame, map)) this.#end(frame, "unknown");
   }
 
   #end(frame: Frame, outcome: RemoteCommand["outcome"]): void {
-    if (!this.#awaited.delete(frame)) return;
+    if (!this.#pending.delete(frame)) return;
     const { to, commands, begun } = frame;
     const ms = this.#node.clock.now() - begun;
     this.#inFlight.set(to, (this.#inFlight.get(to) ?? 0) - commands.length);

@@ -117,8 +117,8 @@ export function importedInvalidations(service: Invalidations, gate: ImportGate):
   const invalidate: Invalidations["invalidate"] = (invalidation, respond) => {
     const { namespace, keys, tags, deadline } = invalidation;
     // A link's gap must not flush the source server, which has unevictable items too.
-    const isOwn = gate.phaseOf(namespace) === undefined || invalidation.local === "gap";
-    if (isOwn) return service.invalidate(invalidation, respond);
+    const isLocalOnly = gate.phaseOf(namespace) === undefined || invalidation.local === "gap";
+    if (isLocalOnly) return service.invalidate(invalidation, respond);
     const isRelayed = gate.relays(namespace);
     const ended = gate.beginWrite(namespace);
     service.invalidate(invalidation, (result) => {

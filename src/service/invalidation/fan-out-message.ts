@@ -114,13 +114,13 @@ export const invalidateResponse = message(
     }),
   ),
 );
-const responseOf4 = message(
+const v4Response = message(
   list(struct({ answer: forwardResponseShape, isDelivered: flag })),
   undefined,
   4,
 );
 
-function wholeReply(part: ReceiptPart, mapVersion: MapVersion): ForwardResponse {
+function fullReply(part: ReceiptPart, mapVersion: MapVersion): ForwardResponse {
   const { shard, slots, epoch, sequence, achieved, error } = part;
   if (error !== undefined) return { ok: false, error, shard: undefined };
   const fence = { shard, epoch: epoch as Epoch, mapVersion, sequence };
@@ -135,27 +135,25 @@ function resultOf(response: ForwardResponse, deliveredAt?: MapVersion): PartResu
   return confirmedPart(shard, fence.sequence, achieved, fence.mapVersion === deliveredAt);
 }
 
-const formatOf4: ResponseFormat = {
+const v4Format: ResponseFormat = {
   method: "invalidate-4",
   encode: (parts, at) =>
-    responseOf4.encode(
-      parts.map((one) => ({ answer: wholeReply(one, at), isDelivered: one.isDelivered })),
+    v4Response.encode(
+      parts.map((one) => ({ answer: fullReply(one, at), isDelivered: one.isDelivered })),
     ),
-  decode: (payload, _asked, at) =>
-    responseOf4
-      .decode(payload)
-      .map((one) => resultOf(one.answer, one.isDelivered ? at : undefined)),
+  decode: (payload, _requested, at) =>
+    v4Response.decode(payload).map((one) => resultOf(one.answer, one.isDelivered ? at : undefined)),
 };
 
 const firstFormat: ResponseFormat = {
   method: "invalidate",
-  encode: (parts, at) => invalidateResponse.encode(parts.map((part) => wholeReply(part, at))),
+  encode: (parts, at) => invalidateResponse.encode(parts.map((part) => fullReply(part, at))),
   decode: (payload) => invalidateResponse.decode(payload).map((response) => resultOf(response)),
 };
 
-export const responseFormats: readonly ResponseFormat[] = [firstFormat, formatOf4, currentFormat];
+export const responseFormats: readonly ResponseFormat[] = [firstFormat, v4Format, currentFormat];
 
 export function responseFormatOf(clusterVersion: number): ResponseFormat {
   if (clusterVersion >= tagSkipsSince) return currentFormat;
-  return clusterVersion === 4 ? formatOf4 : firstFormat;
+  return clusterVersion === 4 ? v4Format : firstFormat;
 }

@@ -54,11 +54,11 @@ export class FanOut {
         const deadline = after(node.clock.now(), remaining * servedShare);
         const request = invalidateRequest.decode(payload);
         const { mapVersion } = node.map();
-        let open = request.parts.length;
-        const results = new Array<ReceiptPart>(open);
-        this.#run(request, { deadline, mayForward: false }, (part, _asked, at) => {
+        let pending = request.parts.length;
+        const results = new Array<ReceiptPart>(pending);
+        this.#run(request, { deadline, mayForward: false }, (part, _slots, at) => {
           results[at] = part;
-          if (--open === 0) reply(encode(results, mapVersion));
+          if (--pending === 0) reply(encode(results, mapVersion));
         });
       });
     }
@@ -78,14 +78,14 @@ export class FanOut {
     const { shards } = this.#node.map();
     const options = { deadline, mayForward: true, epoch: anyEpoch };
     const results: ReceiptPart[] = [];
-    let open = shards.length;
+    let pending = shards.length;
     const onResponse = (part: ReceiptPart, requested: SlotRange): void => {
       results.push(part);
       // The shard was split in the meantime. The missing slots belong to another shard now ⚑.
       // ⚑ invalidate-both-halves
       const rest = restOf(requested, part.slots);
       if (rest !== undefined) this.#route(request, rest, options, onResponse);
-      else if (--open === 0) done(results);
+      else if (--pending === 0) done(results);
     };
     const byNode = new Map<NodeId, Shard[]>();
     for (const shard of shards) {
@@ -94,16 +94,16 @@ export class FanOut {
       if (parts === undefined) byNode.set(to, [shard]);
       else parts.push(shard);
     }
-    let here: Shard[] = [];
+    let local: Shard[] = [];
     for (const [to, parts] of byNode) {
       // An unreachable region is not awaited: the cache refuses these parts at once.
-      if (to === this.#node.self || this.#node.isCutOffFrom(to)) here = here.concat(parts);
-      else this.#ask(to, { request, maySkip, isBarrier, parts }, deadline, onResponse);
+      if (to === this.#node.self || this.#node.isCutOffFrom(to)) local = local.concat(parts);
+      else this.#send(to, { request, maySkip, isBarrier, parts }, deadline, onResponse);
     }
-    this.#run({ request, maySkip, isBarrier, parts: here }, options, onResponse);
+    this.#run({ request, maySkip, isBarrier, parts: local }, options, onResponse);
   }
 
-  #ask(
+  #send(
     to: NodeId,
     query: Omit<FanOutRequest, "parts"> & { readonly parts: readonly Shard[] },
     deadline: Instant,
@@ -154,7 +154,7 @@ export class FanOut {
   #run(
     { request, maySkip, isBarrier, parts }: FanOutRequest,
     { deadline, mayForward }: Pick<ExecuteOptions, "deadline" | "mayForward">,
-    heard: OnResponse,
+    report: OnResponse,
   ): void {
     const node = this.#node;
     const now = node.clock.now();
@@ -166,21 +166,21 @@ export class FanOut {
     const log = (slots: SlotRange, epoch: number, tags: readonly string[], at: number): void => {
       const route = (retry?: Pick<ExecuteOptions, "isRepeated" | "ownerWaitMs">): void => {
         const options = { deadline, mayForward, epoch: mayForward ? anyEpoch : epoch, ...retry };
-        this.#route(request, slots, options, (part) => heard(part, slots, at));
+        this.#route(request, slots, options, (part) => report(part, slots, at));
       };
       const respond: Respond = (executed) => {
         if (!executed.ok) {
           // An attempt that failed late must not restart the wait for a primary.
           const ownerWaitMs = limits.ownerWaitMs - (node.clock.now() - now);
           const isRepeated = executed.error.outcome === "indeterminate";
-          if (ownerWaitMs <= 0) heard(partOf(node.map(), slots, executed), slots, at);
+          if (ownerWaitMs <= 0) report(partOf(node.map(), slots, executed), slots, at);
           // Deferred, since the shard may be in the middle of a role change.
           else node.timers.soon(() => route({ isRepeated, ownerWaitMs }));
           return;
         }
         const part = partOf(map, slots, executed);
         const isSameMap = executed.reply.fence.mapVersion === map.mapVersion;
-        heard(
+        report(
           { ...part, isDelivered: isSameMap && isDelivered(part.shard, part.achieved) },
           slots,
           at,
@@ -208,7 +208,7 @@ export class FanOut {
         achieved,
         isDelivered(driver.shard, achieved),
       );
-      heard(part, slots, at);
+      report(part, slots, at);
     });
   }
 

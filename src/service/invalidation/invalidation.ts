@@ -198,7 +198,7 @@ export class InvalidationService {
     const region = wait === "REGION" ? this.#regionOf(invalidation) : undefined;
     const until = after(waits ? deadline : began, waits ? -responseMs : traceMs);
     const isKeysOnly = invalidation.tags.length === 0 && !invalidation.wholeNamespace;
-    const what = {
+    const details = {
       namespace,
       isKeysOnly,
       isLocal: Boolean(invalidation.local),
@@ -206,10 +206,10 @@ export class InvalidationService {
       parts: reached,
       region,
     };
-    const followed = { ...what, isAwaited: waits, deadline: until };
-    const id = this.receipts.follow(followed, (receiptId, missing, trace) => {
+    const tracked = { ...details, isAwaited: waits, deadline: until };
+    const id = this.receipts.follow(tracked, (receiptId, missing, trace) => {
       if (!waits) return;
-      const confirmed = parts.map((part) => unlessMissing(part, missing.get(part.shard)));
+      const confirmed = parts.map((part) => withMissing(part, missing.get(part.shard)));
       respond({ ok: true, receipt: receiptOf(receiptId, confirmed, appliedMsOf(trace)) });
     });
     if (!waits) respond({ ok: true, receipt: receiptOf(id, parts, new Map()) });
@@ -256,7 +256,7 @@ function receiptOf(
 }
 
 /** The part, with an error if nodes or near caches did not confirm. */
-function unlessMissing(part: ReceiptPart, missing: readonly string[] = []): ReceiptPart {
+function withMissing(part: ReceiptPart, missing: readonly string[] = []): ReceiptPart {
   if (part.error !== undefined || missing.length === 0) return part;
   const text = `${missing.join(", ")} did not confirm the invalidation`;
   return { ...part, missing, error: new CacheError("INDETERMINATE", text) };

@@ -85,9 +85,9 @@ export class ReachObserver {
     return achieved === replicas && after(predecessorGoneAt, lapseMs) <= now;
   }
 
-  #check(which: (open: Observation) => boolean, isOver: boolean): void {
+  #check(filter: (open: Observation) => boolean, isFinal: boolean): void {
     for (const open of this.#open) {
-      if (which(open) && open.check(isOver)) this.#open.delete(open);
+      if (filter(open) && open.check(isFinal)) this.#open.delete(open);
     }
   }
 
@@ -111,7 +111,7 @@ class Observation {
   readonly #node: DataNode;
   readonly #links: LinkProgress;
   readonly #namespace: string;
-  readonly #began: Instant;
+  readonly #startedAt: Instant;
   readonly #shards: readonly ObservedShard[];
   /** Whether all replicas are awaited, including partitioned ones. */
   readonly #awaitsAll: boolean;
@@ -128,7 +128,7 @@ class Observation {
     this.#node = node;
     this.#links = links;
     this.#namespace = request.namespace ?? "";
-    this.#began = node.clock.now();
+    this.#startedAt = node.clock.now();
     this.#end = end;
     const includesAll = request.region === undefined || isPartitioned(node, request.region);
     this.#awaitsAll = includesAll && mayServeStale(node, request.namespace);
@@ -147,14 +147,14 @@ class Observation {
   }
 
   /** Checks for confirmations. If none is missing or time is up, calls `done` and returns true. */
-  check(isOver: boolean): boolean {
+  check(isFinal: boolean): boolean {
     const now = this.#node.clock.now();
     let open = 0;
     for (const observed of this.#shards) {
       // Another node serves the shard now, or none does.
       if (!observed.driver.mayServe()) continue;
       for (const replica of observed.copies) {
-        if (replica.ms === undefined && has(this.#node, observed, replica.member))
+        if (replica.ms === undefined && hasApplied(this.#node, observed, replica.member))
           replica.ms = this.#elapsed();
         if (replica.ms === undefined && !this.#isExempt(replica.member)) open++;
       }
@@ -164,7 +164,7 @@ class Observation {
       if (now >= near.listener.lapsesAt) near.ms ??= this.#elapsed();
       if (near.ms === undefined) open++;
     }
-    if (open > 0 && !isOver && now < this.#end.deadline) return false;
+    if (open > 0 && !isFinal && now < this.#end.deadline) return false;
     this.#end.done(this.#reach());
     return true;
   }
@@ -191,7 +191,7 @@ class Observation {
   }
 
   #elapsed(): number {
-    return Math.ceil(this.#node.clock.now() - this.#began);
+    return Math.ceil(this.#node.clock.now() - this.#startedAt);
   }
 
   #reach(): Reach {
@@ -273,7 +273,7 @@ function observedShardsOf(
   return observed;
 }
 
-function has(node: DataNode, { driver, sequence }: ObservedShard, member: Member): boolean {
+function hasApplied(node: DataNode, { driver, sequence }: ObservedShard, member: Member): boolean {
   const { record, replica } = driver;
   // A fenced node may serve stale data, regardless of what it has applied.
   if (node.map().nodes.get(member.node)?.state === "FENCED") return false;

@@ -68,7 +68,7 @@ export type ReceiptListener = (
 
 /** The maximum numbers of receipts that a node retains, and that it tracks concurrently. */
 const receiptsMax = 1000;
-const followedMax = 256;
+const trackedMax = 256;
 /**
  * The timeout of a request to a primary, long enough for an unresponsive near cache to expire, and
  * the retry delay for a shard without a primary.
@@ -100,13 +100,13 @@ export class Receipts {
    * Records and tracks an invalidation, and returns its id. Calls `done` once, with the replicas
    * and near caches of each shard that did not confirm by the deadline.
    */
-  follow(followed: TrackedInvalidation, done: ReceiptListener): string {
+  follow(tracked: TrackedInvalidation, done: ReceiptListener): string {
     const id = this.#nextId();
-    const receipt = new Receipt(id, followed, done);
+    const receipt = new Receipt(id, tracked, done);
     this.#store(id, receipt);
     // ⚑ callers-before-traces
-    if (this.#open.size >= followedMax && followed.isAwaited) this.#evictTrace(followed.began);
-    if (this.#open.size >= followedMax) receipt.end(followed.began);
+    if (this.#open.size >= trackedMax && tracked.isAwaited) this.#evictTrace(tracked.began);
+    if (this.#open.size >= trackedMax) receipt.end(tracked.began);
     else {
       this.#open.add(receipt);
       this.#check(receipt, this.#node.clock.now());
@@ -164,7 +164,7 @@ export class Receipts {
   /** Stops tracking one invalidation without a waiting caller, to make room for another. */
   #evictTrace(now: Instant): void {
     for (const receipt of this.#open) {
-      if (receipt.followed.isAwaited) continue;
+      if (receipt.tracked.isAwaited) continue;
       this.#open.delete(receipt);
       receipt.end(now);
       return;
@@ -176,8 +176,8 @@ export class Receipts {
     // A response may arrive after the receipt has finished.
     if (!this.#open.has(receipt)) return;
     // ⚑ receipt-follows-splits
-    receipt.spread(this.#node.map(), now);
-    if (receipt.isComplete || now >= receipt.followed.deadline) {
+    receipt.followSplits(this.#node.map(), now);
+    if (receipt.isComplete || now >= receipt.tracked.deadline) {
       this.#open.delete(receipt);
       receipt.end(now);
       return;
@@ -199,8 +199,8 @@ export class Receipts {
   #query(receipt: Receipt, to: NodeId, shards: readonly ShardId[]): void {
     const { clock, calls, self } = this.#node;
     const requestedAt = clock.now();
-    const deadline = earlier(receipt.followed.deadline, after(requestedAt, requestMs));
-    const { region, isAwaited, namespace, isKeysOnly, isLocal } = receipt.followed;
+    const deadline = earlier(receipt.tracked.deadline, after(requestedAt, requestMs));
+    const { region, isAwaited, namespace, isKeysOnly, isLocal } = receipt.tracked;
     const request = {
       positions: receipt.positions(shards),
       region,
@@ -212,7 +212,7 @@ export class Receipts {
     receipt.inFlight++;
     const onResponse = (reach: Reach | undefined): void => {
       receipt.inFlight--;
-      if (reach !== undefined) receipt.take(to, reach, requestedAt);
+      if (reach !== undefined) receipt.addReach(to, reach, requestedAt);
       this.#check(receipt, clock.now());
     };
     if (to === self) {
@@ -232,14 +232,14 @@ type Delivered = Pick<TrackedInvalidation, "namespace" | "began" | "parts">;
 /** Holds one number per shard, and builds the trace on demand: few traces are ever read. */
 class DeliveredReceipt {
   readonly #namespace: string;
-  readonly #began: Instant;
+  readonly #startedAt: Instant;
   readonly #tookMs: number;
   readonly #shards: ShardMap["shards"];
   readonly #sequences: number[];
 
   constructor({ namespace, began, parts }: Delivered, shards: ShardMap["shards"], now: Instant) {
     this.#namespace = namespace;
-    this.#began = began;
+    this.#startedAt = began;
     this.#tookMs = Math.ceil(now - began);
     this.#shards = shards;
     this.#sequences = new Array(shards.length);
@@ -252,7 +252,7 @@ class DeliveredReceipt {
       const copies = members.map(({ node }) => ({ name: node, ms: this.#tookMs }));
       return { shard: id, epoch, sequence: this.#sequences[id] ?? 0, copies };
     });
-    const ageMs = Math.max(0, Math.floor(now - this.#began));
+    const ageMs = Math.max(0, Math.floor(now - this.#startedAt));
     return { namespace: this.#namespace, ageMs, parts, nearCaches: [] };
   }
 }
@@ -266,7 +266,7 @@ type Part = {
 
 class Receipt {
   readonly #id: string;
-  readonly followed: TrackedInvalidation;
+  readonly tracked: TrackedInvalidation;
   /** The number of open requests, and when the next may be sent. */
   inFlight = 0;
   nextAt: Instant;
@@ -280,28 +280,28 @@ class Receipt {
   #resubscribedAt: Instant = longAgo;
   #done: ReceiptListener | undefined;
 
-  constructor(id: string, followed: TrackedInvalidation, done: ReceiptListener) {
+  constructor(id: string, tracked: TrackedInvalidation, done: ReceiptListener) {
     this.#id = id;
-    this.followed = followed;
-    this.nextAt = followed.began;
+    this.tracked = tracked;
+    this.nextAt = tracked.began;
     this.#done = done;
-    for (const part of followed.parts) this.#follow(part.shard, part);
+    for (const part of tracked.parts) this.#trackPart(part.shard, part);
   }
 
   /** Extends the receipt to shards that were split off since: they have their own replicas ⚑. */
-  spread(map: ShardMap, now: Instant): void {
+  followSplits(map: ShardMap, now: Instant): void {
     const { shards, mapVersion } = map;
     this.#followMerges(map, now);
-    for (const part of this.followed.parts) {
+    for (const part of this.tracked.parts) {
       const { lo, hi } = part.slots;
       const own = shards[part.shard]?.slots;
       if (part.epoch > mapVersion || (own !== undefined && isWithin(part.slots, own))) {
-        this.#follow(part.shard, part);
+        this.#trackPart(part.shard, part);
         continue;
       }
       for (const { id, slots } of shards) {
         if (slots.hi < lo || hi < slots.lo) continue;
-        if (this.#follow(id, part)) this.#origins.set(id, part.shard);
+        if (this.#trackPart(id, part)) this.#origins.set(id, part.shard);
       }
     }
   }
@@ -319,7 +319,7 @@ class Receipt {
   }
 
   /** Tracks a part for a shard. Returns false if a later sequence is already tracked. */
-  #follow(
+  #trackPart(
     shard: ShardId,
     { epoch: at, sequence: last }: TrackedInvalidation["parts"][number],
   ): boolean {
@@ -349,9 +349,9 @@ class Receipt {
   }
 
   /** Adds a primary's response. Its times are relative to the request. */
-  take(from: NodeId, { shards, nearCaches }: Reach, requestedAt: Instant): void {
+  addReach(from: NodeId, { shards, nearCaches }: Reach, requestedAt: Instant): void {
     if (requestedAt < this.#resubscribedAt) return;
-    const late = Math.max(0, Math.ceil(requestedAt - this.followed.began));
+    const late = Math.max(0, Math.ceil(requestedAt - this.tracked.began));
     const since = ({ name, ms }: Reached): Reached => ({
       name,
       ms: ms === undefined ? undefined : ms + late,
@@ -394,8 +394,8 @@ class Receipt {
 
   trace(now: Instant): Trace {
     return {
-      namespace: this.followed.namespace,
-      ageMs: Math.max(0, Math.floor(now - this.followed.began)),
+      namespace: this.tracked.namespace,
+      ageMs: Math.max(0, Math.floor(now - this.tracked.began)),
       parts: [...this.#parts].map(([shard, { epoch: at, sequence: last, copies }]) => {
         return { shard, epoch: at, sequence: last, copies };
       }),

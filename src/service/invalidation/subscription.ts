@@ -96,7 +96,7 @@ export class Subscription {
   #awaited: { readonly mark: number; readonly done: () => void }[] = [];
   #following = 0;
   #sentAt: Instant = longAgo;
-  #answeredAt: Instant = longAgo;
+  #confirmedAt: Instant = longAgo;
 
   constructor(
     node: Pick<DataNode, "shard" | "clock" | "state">,
@@ -126,7 +126,7 @@ export class Subscription {
 
   /** When the subscriber's cached values expire, unless another probe is answered. */
   get lapsesAt(): Instant {
-    return this.#subscriber.link === undefined ? after(this.#answeredAt, lapseMs) : longAgo;
+    return this.#subscriber.link === undefined ? after(this.#confirmedAt, lapseMs) : longAgo;
   }
 
   /** Subscribes to a shard from a position, replacing any earlier position. */
@@ -211,9 +211,9 @@ export class Subscription {
   }
 
   /** Call it every tick. Sends due marks, and a keepalive when the stream has been idle. */
-  tick(now: Instant, silenceMs: number): void {
+  tick(now: Instant, keepaliveMs: number): void {
     if (this.#isMarkDue(now)) this.flush();
-    if (this.#isFull || now - this.#sentAt < silenceMs) return;
+    if (this.#isFull || now - this.#sentAt < keepaliveMs) return;
     this.#checkAll();
     this.#send({ shards: [...this.#gather(), ...this.#cursorUpdate()], answers: 0, mark: 0 });
   }
@@ -228,14 +228,14 @@ export class Subscription {
       if (this.#probe !== 0 || isMarkDue) this.#checkAll();
       const shards = this.#gather();
       // A response must not be sent before the last of the updates that it covers ⚑.
-      const isAll = this.#due.length === 0;
-      const answers = isAll && !this.#awaitsReplication() ? this.#probe : 0;
-      const mark = isAll && isMarkDue ? this.#mark : 0;
+      const isDrained = this.#due.length === 0;
+      const answers = isDrained && !this.#awaitsReplication() ? this.#probe : 0;
+      const mark = isDrained && isMarkDue ? this.#mark : 0;
       if (shards.length === 0 && answers === 0 && mark === 0) return;
       if (answers !== 0) {
         shards.push(...this.#cursorUpdate());
         this.#probe = 0;
-        this.#answeredAt = now;
+        this.#confirmedAt = now;
       }
       if (mark !== 0) {
         this.#markSent = mark;
@@ -356,6 +356,6 @@ export class Subscription {
 
 function updateOf(cursor: ShardCursor, more: Partial<ShardUpdate>): ShardUpdate {
   const { shard, epoch, sequence } = cursor;
-  const nothing = { events: [], gap: false, slots: undefined, ended: false };
-  return { shard, epoch, sequence, ...nothing, ...more };
+  const defaults = { events: [], gap: false, slots: undefined, ended: false };
+  return { shard, epoch, sequence, ...defaults, ...more };
 }

@@ -12,7 +12,7 @@ import { type NamespaceFilter, ShardReader } from "./shard-updates.js";
 import { type ReadPosition, type Subscriber, Subscription } from "./subscription.js";
 
 /** The idle time after which a subscriber is sent a keepalive. */
-const silenceMs = 400;
+const keepaliveMs = 400;
 
 /** The requests of one subscriber. */
 export type Subscribed = Pick<Subscription, "probe" | "reached" | "drained"> & {
@@ -45,7 +45,7 @@ export class Subscriptions {
     node.onProgress(() => this.#progress(false));
     node.onTick((now) => {
       this.#progress(true);
-      for (const subscription of this.#open) subscription.tick(now, silenceMs);
+      for (const subscription of this.#open) subscription.tick(now, keepaliveMs);
       return this.#open.size > 0 && "again";
     });
   }

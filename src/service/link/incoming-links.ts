@@ -54,7 +54,7 @@ const noticeMessage = message(notice);
 const readingMessage = message(clockReading);
 
 /** Workers send a heartbeat every second. After this long, one is considered disconnected. */
-const silenceMsMax = 5000;
+const workerTimeoutMs = 5000;
 /** How long a heartbeat waits for the other nodes. */
 const noticeMs = 500;
 
@@ -63,7 +63,7 @@ export class IncomingLinks {
   readonly #admin: Pick<AdminService, "change">;
   /** By the source's cluster id. */
   #progress = new Map<string, Progress>();
-  #followed: readonly IncomingLink[] = [];
+  #lastLinks: readonly IncomingLink[] = [];
 
   constructor(node: DataNode, admin: Pick<AdminService, "change">) {
     this.#node = node;
@@ -179,7 +179,7 @@ export class IncomingLinks {
     const replaced = others.filter((one) => hasSameName(one) || one.clusterId === replaces);
     // Without a name, a rebuilt region cannot be distinguished from a new one.
     const mayReplace = others.some(
-      (one) => (one.name === "" || name === "") && this.#silenceMs(one) >= silenceMsMax,
+      (one) => (one.name === "" || name === "") && this.#silenceMs(one) >= workerTimeoutMs,
     );
     // ⚑ link-rebuilt-source-is-gap
     const isGap = replaced.length > 0 || (known === undefined && mayReplace);
@@ -249,7 +249,7 @@ export class IncomingLinks {
 
   #isConnected(link: IncomingLink): boolean {
     const hasResponded = this.#progress.get(link.clusterId)?.lastContactAt !== undefined;
-    return hasResponded && this.#silenceMs(link) < silenceMsMax;
+    return hasResponded && this.#silenceMs(link) < workerTimeoutMs;
   }
 
   #silenceMs({ clusterId }: IncomingLink): number {
@@ -264,9 +264,9 @@ export class IncomingLinks {
   /** The registered links. Afterwards, exactly these have a progress entry. */
   #links(): readonly IncomingLink[] {
     const links = this.#node.state.settings.incomingLinks;
-    if (links === this.#followed) return links;
+    if (links === this.#lastLinks) return links;
     const before = this.#progress;
-    this.#followed = links;
+    this.#lastLinks = links;
     this.#progress = new Map();
     for (const { clusterId } of links) {
       const since = this.#node.clock.now();

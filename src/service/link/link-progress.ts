@@ -55,7 +55,7 @@ type Link = {
 };
 
 /** Workers report five times a second. After this long, one is considered disconnected. */
-const silenceMsMax = 2000;
+const workerTimeoutMs = 2000;
 /** A replacement worker redelivers about this much of its predecessor's most recent work. */
 const storeMs = 150;
 
@@ -68,7 +68,7 @@ export class LinkProgress {
   constructor(node: DataNode) {
     this.#node = node;
     node.calls.serve("links", ({ reply }) => reply(statusMessage.encode(this.local())));
-    node.onTick(() => this.#follow());
+    node.onTick(() => this.#syncLinks());
   }
 
   /** Sets the listener for reports. */
@@ -78,7 +78,7 @@ export class LinkProgress {
 
   /** Reports for links that the cluster's settings do not list are ignored. */
   report(reader: LinkReader, report: LinkReport): void {
-    if (!this.#links.has(reader.name)) this.#follow();
+    if (!this.#links.has(reader.name)) this.#syncLinks();
     const link = this.#links.get(reader.name);
     if (link === undefined) return;
     const lastContactAt = this.#node.clock.now();
@@ -122,7 +122,7 @@ export class LinkProgress {
 
   /** The status of each link's best worker. Workers connect only to nodes with primaries. */
   local(): LinkStatus[] {
-    this.#follow();
+    this.#syncLinks();
     return [...this.#links].map(([name, { workers, last }]) => {
       const all = Array.from(workers.values(), (worker) => this.#statusOf(name, worker));
       return all.sort(worstFirst).at(-1) ?? this.#statusOf(name, last);
@@ -132,7 +132,7 @@ export class LinkProgress {
   #statusOf(name: string, { report, lastContactAt }: LastReport): LinkStatus {
     const { clock, self } = this.#node;
     const silentMs = Math.ceil(clock.now() - lastContactAt);
-    const isConnected = report !== undefined && silentMs < silenceMsMax;
+    const isConnected = report !== undefined && silentMs < workerTimeoutMs;
     const lagMs = (report?.lagMs ?? 0) + (isConnected ? 0 : silentMs);
     const error = isConnected ? report.error : `no link worker is connected to ${self}`;
     return { name, isConnected, lagMs, pending: report?.pending ?? 0, error };
@@ -179,7 +179,7 @@ export class LinkProgress {
     });
   }
 
-  #follow(): void {
+  #syncLinks(): void {
     const { self, state, clock } = this.#node;
     if (state.settings.links === "" && this.#links.size === 0) return;
     const isPrimary = this.#node.map().shards.some(({ primary }) => primary?.node === self);

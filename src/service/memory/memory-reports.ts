@@ -65,7 +65,7 @@ const sampleSize = 10_000;
 /** The response timeout for other nodes. */
 const responseMs = 10_000;
 /** The first cluster version in which all nodes support this query. */
-const neededVersion = 3;
+const requiredVersion = 3;
 
 export class MemoryReports {
   readonly #node: NodeDriver;
@@ -166,8 +166,8 @@ export class MemoryReports {
 
 function refusalOf(request: MemoryRequest, state: ControlState): CacheError | undefined {
   const { namespace, prefix } = request;
-  if (state.clusterVersion < neededVersion) {
-    return needsVersion("memory", { needed: neededVersion, present: state.clusterVersion });
+  if (state.clusterVersion < requiredVersion) {
+    return needsVersion("memory", { needed: requiredVersion, present: state.clusterVersion });
   }
   if (namespace !== "" && !state.namespaces.has(namespace)) {
     return new CacheError(
@@ -192,13 +192,13 @@ function measure(state: ControlState, { byNode }: Surveys): Measured[] {
     const parts = rows.get(record.id) ?? [];
     const counts = parts.map(({ curve }) => curve);
     // Counts are usable only if they come from all nodes and were taken at the current size.
-    const isPresent = (one: CurveCounts | undefined): one is CurveCounts =>
+    const isCurrent = (one: CurveCounts | undefined): one is CurveCounts =>
       one?.maxBytes === record.config.maxBytes;
     return {
       record,
       items: parts.reduce((sum, { items }) => sum + items, 0),
       bytes: parts.reduce((sum, { bytes }) => sum + bytes, 0),
-      curve: counts.every(isPresent) ? missCurveOf(counts) : undefined,
+      curve: counts.every(isCurrent) ? missCurveOf(counts) : undefined,
     };
   });
 }

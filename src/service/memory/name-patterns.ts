@@ -4,12 +4,12 @@
 /** The characters between tokens. */
 const separators = /([:/|._\-#=?&@,;{} ]+)/;
 /** Any further tokens are treated as one. */
-const wordsMax = 12;
+const tokensMax = 12;
 /** The vocabulary size limit, which keeps the number of patterns small. */
 const vocabularyMax = 48;
 
 /** The minimum memory share of a literal token: first in a name, later, or containing digits. */
-const partsMin = { first: 0.002, later: 0.02, numbered: 0.1 };
+const sharesMin = { first: 0.002, later: 0.02, numbered: 0.1 };
 
 /** The total size of all names that contain a token, and the size of the largest. */
 type Usage = { bytes: number; largest: number; isFirst: boolean };
@@ -24,10 +24,10 @@ export class NamePatterns {
   count(name: string, bytes: number): void {
     this.#bytes += bytes;
     const counted = new Set<string>();
-    for (const [at, word] of partsOf(name).entries()) {
-      if (at % 2 === 1 || word === "") continue;
+    for (const [at, token] of partsOf(name).entries()) {
+      if (at % 2 === 1 || token === "") continue;
       const isFirst = counted.size === 0;
-      for (const form of [word, stemOf(word)]) {
+      for (const form of [token, stemOf(token)]) {
         if (form === undefined || counted.has(form)) continue;
         counted.add(form);
         const usage = this.#usages.get(form) ?? { bytes: 0, largest: 0, isFirst };
@@ -40,15 +40,15 @@ export class NamePatterns {
 
   /** The name with one `*` for each run of infrequent tokens. */
   patternOf(name: string): string {
-    this.#vocabulary ??= this.#frequentWords();
+    this.#vocabulary ??= this.#frequentTokens();
     const vocabulary = this.#vocabulary;
     const parts = partsOf(name);
     let pattern = "";
     for (let at = 0; at < parts.length; at += 2) {
-      const word = parts[at] ?? "";
-      const stem = stemOf(word) ?? "*";
-      const isRetained = word === "" || vocabulary.has(word);
-      const shown = isRetained ? word : vocabulary.has(stem) ? stem : "*";
+      const token = parts[at] ?? "";
+      const stem = stemOf(token) ?? "*";
+      const isRetained = token === "" || vocabulary.has(token);
+      const shown = isRetained ? token : vocabulary.has(stem) ? stem : "*";
       const isSameRun = (shown === "*" || shown === "") && pattern.endsWith("*");
       if (isSameRun) continue;
       let separator = parts[at - 1] ?? "";
@@ -60,27 +60,27 @@ export class NamePatterns {
     return pattern;
   }
 
-  #frequentWords(): ReadonlySet<string> {
+  #frequentTokens(): ReadonlySet<string> {
     const frequent: (readonly [word: string, bytes: number])[] = [];
-    for (const [word, { bytes, largest, isFirst }] of this.#usages) {
-      const part = /\d/.test(word) ? partsMin.numbered : partsMin[isFirst ? "first" : "later"];
+    for (const [token, { bytes, largest, isFirst }] of this.#usages) {
+      const part = /\d/.test(token) ? sharesMin.numbered : sharesMin[isFirst ? "first" : "later"];
       // One large item does not make its tokens frequent.
-      if (bytes - largest >= part * this.#bytes) frequent.push([word, bytes]);
+      if (bytes - largest >= part * this.#bytes) frequent.push([token, bytes]);
     }
     frequent.sort((a, b) => b[1] - a[1]);
-    return new Set(frequent.slice(0, vocabularyMax).map(([word]) => word));
+    return new Set(frequent.slice(0, vocabularyMax).map(([token]) => token));
   }
 }
 
 /** Splits a name into tokens and separators. */
 function partsOf(name: string): string[] {
-  const parts = name.split(separators, 2 * wordsMax + 1);
-  if (parts.length > 2 * wordsMax) parts[2 * wordsMax] = "*";
+  const parts = name.split(separators, 2 * tokensMax + 1);
+  if (parts.length > 2 * tokensMax) parts[2 * tokensMax] = "*";
   return parts;
 }
 
 /** `user*` for `user42`. */
-function stemOf(word: string): string | undefined {
-  const stem = /^[A-Za-z]{3,}(?=\d+$)/.exec(word)?.[0];
+function stemOf(token: string): string | undefined {
+  const stem = /^[A-Za-z]{3,}(?=\d+$)/.exec(token)?.[0];
   return stem === undefined ? undefined : `${stem}*`;
 }

@@ -45,7 +45,7 @@ type Lane = {
 };
 
 /** The interval between transactions. A key's changes within it are coalesced. */
-const everyMs = 1000;
+const intervalMs = 1000;
 /** The timeout for an origin transaction. */
 const flushMs = 30_000;
 
@@ -118,12 +118,12 @@ export class Flushes {
     const parts = batchesWithinLimit(lane.waiting);
     lane.waiting = lane.waiting.slice(parts.length);
     lane.isBusy = true;
-    lane.nextAt = after(now, everyMs);
+    lane.nextAt = after(now, intervalMs);
     const { workers, clock } = this.#parts;
     const scope = { namespace, deadline: after(now, flushMs) };
     workers.submit({ kind: "flush", parts }, scope, (end) => {
       lane.isBusy = false;
-      const problem = problemIn(end);
+      const problem = errorOf(end);
       this.counts[problem === undefined ? "done" : "failed"]++;
       if (problem !== lane.problem) this.#parts.onProblem?.(namespace, problem);
       lane.problem = problem;
@@ -143,7 +143,7 @@ function batchesWithinLimit(waiting: readonly ReadyFlush[]): readonly ReadyFlush
 }
 
 /** Why the flush wrote nothing; undefined if it succeeded. */
-function problemIn(end: TaskEnd): string | undefined {
+function errorOf(end: TaskEnd): string | undefined {
   if (end.kind === "failed") return end.error.message;
   if (end.kind !== "flushed") return "unexpected response from the origin worker";
   if (end.outdated.length === 0) return undefined;

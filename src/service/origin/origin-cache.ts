@@ -20,7 +20,7 @@ export class OriginCache implements ClientCache {
   readonly #writes: WriteThrough;
   readonly #behind: WriteBehind;
   /** The namespace snapshot from which `#origins` was computed. */
-  #seen: Namespaces | undefined;
+  #snapshot: Namespaces | undefined;
   #origins: ReadonlyMap<string, NamespaceConfig> = new Map();
 
   /** @param namespaces returns the current namespaces, as the same object until they change */
@@ -52,22 +52,22 @@ export class OriginCache implements ClientCache {
     } else if (config.writePolicy === "cache") {
       this.#cache.execute(request, options, respond);
     } else if (kind === "set" || kind === "delete") {
-      const way = config.writePolicy === "write_behind" ? this.#behind : this.#writes;
-      way.write(request, options, respond);
+      const writer = config.writePolicy === "write_behind" ? this.#behind : this.#writes;
+      writer.write(request, options, respond);
     } else if (kind === "increment" && config.writePolicy === "write_behind") {
       this.#behind.write(request, options, respond);
     } else if (kind === "increment" || (kind === "step" && !request.isRead)) {
       const text = `namespace ${request.namespace} has write_policy ${config.writePolicy}`;
-      const taken = { write_through: "sets", write_behind: "sets, increments" };
-      const rule = `which supports ${taken[config.writePolicy]} and deletes only`;
+      const supported = { write_through: "sets", write_behind: "sets, increments" };
+      const rule = `which supports ${supported[config.writePolicy]} and deletes only`;
       respond({ ok: false, error: new CacheError("INVALID_ARGUMENT", `${text}, ${rule}`) });
     } else this.#cache.execute(request, options, respond);
   }
 
   #originOf(namespace: string): NamespaceConfig | undefined {
     const namespaces = this.#namespaces();
-    if (this.#seen !== namespaces) {
-      this.#seen = namespaces;
+    if (this.#snapshot !== namespaces) {
+      this.#snapshot = namespaces;
       const origins = [...namespaces].flatMap(([name, { config }]) => {
         const hasOrigin = config.origin !== "none" || config.writePolicy !== "cache";
         return hasOrigin ? [[name, config] as const] : [];

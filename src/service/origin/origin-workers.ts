@@ -132,20 +132,20 @@ export class OriginWorkers<View extends WorkerView = WorkerView> {
     return {
       show: (view) => {
         worker.view = view;
-        for (const requested of this.#waiting.splice(0)) this.#assign(requested);
+        for (const pending of this.#waiting.splice(0)) this.#assign(pending);
         for (const pending of this.#pendingRequests.splice(0)) this.#awaitWorker(pending);
       },
       ended: (id, end) => {
-        const requested = worker.tasks.get(id);
+        const pending = worker.tasks.get(id);
         worker.tasks.delete(id);
-        requested?.done(end);
+        pending?.done(end);
       },
       close: () => {
         if (!this.#workers.delete(worker)) return;
-        for (const requested of worker.tasks.values()) {
+        for (const pending of worker.tasks.values()) {
           // Another worker can repeat anything but a write.
-          if (!mayHaveWritten(requested.task)) this.#assign(requested);
-          else requested.done(indeterminate("the origin worker disconnected during the write"));
+          if (!mayHaveWritten(pending.task)) this.#assign(pending);
+          else pending.done(indeterminate("the origin worker disconnected during the write"));
         }
       },
     };
@@ -182,20 +182,20 @@ export class OriginWorkers<View extends WorkerView = WorkerView> {
     this.#assign({ id: ++this.#ids, namespace, task, deadline, workerBy, done });
   }
 
-  #assign(requested: PendingTask): void {
-    const { id, namespace, task, deadline } = requested;
+  #assign(pending: PendingTask): void {
+    const { id, namespace, task, deadline } = pending;
     const worker = this.#workerFor(task.kind, namespace);
     const now = this.#clock.now();
-    if (worker === undefined && now < requested.workerBy) {
-      if (this.#waiting.length < limits.originTasksMax) this.#waiting.push(requested);
-      else requested.done(refused(new CacheError("OVERLOADED", tooMany)));
+    if (worker === undefined && now < pending.workerBy) {
+      if (this.#waiting.length < limits.originTasksMax) this.#waiting.push(pending);
+      else pending.done(refused(new CacheError("OVERLOADED", tooMany)));
     } else if (worker === undefined) {
-      requested.done(refused(noWorker(task.kind, namespace)));
+      pending.done(refused(noWorker(task.kind, namespace)));
     } else if (worker.tasks.size >= limits.originTasksMax) {
       const text = `origin worker ${worker.view?.name} has too many tasks`;
-      requested.done(refused(new CacheError("OVERLOADED", text)));
+      pending.done(refused(new CacheError("OVERLOADED", text)));
     } else {
-      worker.tasks.set(id, requested);
+      worker.tasks.set(id, pending);
       worker.send({ id, namespace, task, waitMs: Math.max(1, Math.floor(deadline - now)) });
     }
   }
@@ -226,7 +226,7 @@ export class OriginWorkers<View extends WorkerView = WorkerView> {
     const late = this.#waiting.filter(({ workerBy }) => workerBy <= now);
     if (late.length > 0) {
       this.#waiting = this.#waiting.filter(({ workerBy }) => workerBy > now);
-      for (const requested of late) this.#assign(requested);
+      for (const pending of late) this.#assign(pending);
     }
     if (this.#pendingRequests.some(({ workerBy }) => workerBy <= now)) {
       for (const pending of this.#pendingRequests.splice(0)) this.#awaitWorker(pending);

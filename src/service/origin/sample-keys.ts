@@ -32,12 +32,12 @@ export function sampleKeys(
   const keys = new Map<string, Uint8Array>();
   let running = 0;
   let failure: CacheError | undefined;
-  let isOver = false;
+  let isDone = false;
   const next = (): void => {
     const shard = shards.splice(random.between(0, shards.length - 1), 1)[0];
     if (shard === undefined || keys.size >= count || failure !== undefined) {
-      if (running > 0 || isOver) return;
-      isOver = true;
+      if (running > 0 || isDone) return;
+      isDone = true;
       done(failure ?? [...keys.values()].slice(0, count));
       return;
     }

@@ -25,9 +25,9 @@ type ByNamespace = Map<string, Sum>;
 
 export class ClusterTraffic {
   /** Totals of completed intervals, and the revision in which each last changed. */
-  readonly #over = new Map<number, { revision: number; readonly sums: ByNamespace }>();
+  readonly #completed = new Map<number, { revision: number; readonly sums: ByNamespace }>();
   /** Each node's current, incomplete slot. */
-  readonly #present = new Map<NodeId, TrafficSlot>();
+  readonly #current = new Map<NodeId, TrafficSlot>();
   #revision = 0;
 
   /** Counts responses; see {@link since}. */
@@ -36,47 +36,47 @@ export class ClusterTraffic {
   }
 
   /** The first slot that a node has not reported as complete. */
-  wantedOf(node: NodeId): number {
-    return this.#present.get(node)?.at ?? 0;
+  firstOpenSlot(node: NodeId): number {
+    return this.#current.get(node)?.at ?? 0;
   }
 
   take(node: NodeId, { present, slots }: TrafficResponse): void {
     this.#revision++;
     for (const slot of slots) {
-      if (slot.at === present) this.#present.set(node, slot);
+      if (slot.at === present) this.#current.set(node, slot);
       else if (slot.at < present) this.#close(slot);
     }
   }
 
   /** Only primaries count items. A dead primary's last report would duplicate its successors'. */
   countItemsOf(primaries: ReadonlySet<NodeId | undefined>): void {
-    for (const [node, { at, rows }] of this.#present) {
+    for (const [node, { at, rows }] of this.#current) {
       if (primaries.has(node)) continue;
-      this.#present.set(node, { at, rows: rows.map((row) => ({ ...row, items: 0, bytes: 0 })) });
+      this.#current.set(node, { at, rows: rows.map((row) => ({ ...row, items: 0, bytes: 0 })) });
     }
   }
 
   /** Drops slots older than `before`. */
   forget(before: number): void {
-    for (const at of this.#over.keys()) if (at < before) this.#over.delete(at);
+    for (const at of this.#completed.keys()) if (at < before) this.#completed.delete(at);
   }
 
   /**
    * The slots that changed after a revision, the oldest first.
-   * @param isSeen whether to include a namespace
+   * @param isVisible whether to include a namespace
    */
   since(
     revision: number,
-    isSeen: (namespace: string) => boolean,
+    isVisible: (namespace: string) => boolean,
   ): { at: number; all: TrafficPoint; rows: ReadonlyMap<string, TrafficPoint> }[] {
-    const present = new Set([...this.#present.values()].map(({ at }) => at));
-    const changed = [...this.#over].filter(([, slot]) => slot.revision > revision);
+    const present = new Set([...this.#current.values()].map(({ at }) => at));
+    const changed = [...this.#completed].filter(([, slot]) => slot.revision > revision);
     const wanted = new Set([...changed.map(([at]) => at), ...present]);
     return [...wanted]
       .sort((a, b) => a - b)
       .map((at) => {
-        const sums = [...this.#sumsAt(at)].filter(([namespace]) => isSeen(namespace));
-        const all = sums.reduce((sum, [, one]) => added(sum, one), nothing());
+        const sums = [...this.#sumsAt(at)].filter(([namespace]) => isVisible(namespace));
+        const all = sums.reduce((sum, [, one]) => added(sum, one), emptySum());
         return {
           at,
           all: pointOf(all),
@@ -86,23 +86,23 @@ export class ClusterTraffic {
   }
 
   #close({ at, rows }: TrafficSlot): void {
-    let slot = this.#over.get(at);
+    let slot = this.#completed.get(at);
     if (slot === undefined) {
       slot = { revision: 0, sums: new Map() };
-      this.#over.set(at, slot);
+      this.#completed.set(at, slot);
     }
     slot.revision = this.#revision;
     addRows(slot.sums, rows);
   }
 
   #sumsAt(at: number): ByNamespace {
-    const sums: ByNamespace = new Map(this.#over.get(at)?.sums);
-    for (const slot of this.#present.values()) if (slot.at === at) addRows(sums, slot.rows);
+    const sums: ByNamespace = new Map(this.#completed.get(at)?.sums);
+    for (const slot of this.#current.values()) if (slot.at === at) addRows(sums, slot.rows);
     return sums;
   }
 }
 
-function nothing(): Sum {
+function emptySum(): Sum {
   const latencies = new Float64Array(latencyBuckets);
   return { latencies, failures: 0, failureCode: "", hits: 0, misses: 0, items: 0, bytes: 0 };
 }
@@ -114,7 +114,7 @@ function addRows(sums: ByNamespace, rows: readonly TrafficRow[]): void {
       const bucket = Math.min(row.latencies[at] ?? 0, latencyBuckets - 1);
       latencies[bucket] = (latencies[bucket] ?? 0) + (row.latencies[at + 1] ?? 0);
     }
-    sums.set(row.namespace, added(sums.get(row.namespace) ?? nothing(), { ...row, latencies }));
+    sums.set(row.namespace, added(sums.get(row.namespace) ?? emptySum(), { ...row, latencies }));
   }
 }
 

@@ -67,9 +67,9 @@ export class RequestMeter {
   }
 
   /** Drops the rows of deleted namespaces. */
-  tidy(): void {
+  prune(): void {
     this.#size = 0;
-    for (const protocol of this.#listeners.values()) this.#size += protocol.tidy(this.#isKnown);
+    for (const protocol of this.#listeners.values()) this.#size += protocol.prune(this.#isKnown);
   }
 }
 
@@ -96,7 +96,7 @@ export class ListenerMeter {
   }
 
   /** Drops the rows of unknown namespaces, and returns how many are left. */
-  tidy(isKnown: (namespace: string) => boolean): number {
+  prune(isKnown: (namespace: string) => boolean): number {
     let left = 0;
     for (const rows of this.#rows.values()) {
       for (const namespace of rows.keys()) {

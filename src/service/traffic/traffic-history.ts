@@ -66,31 +66,31 @@ export class TrafficHistory {
   readonly #meter: RequestMeter;
   readonly #slots: TrafficSlot[] = [];
   /** The totals when the current slot began. */
-  #before: ReadonlyMap<string, Totals>;
-  #present: number;
+  #baseline: ReadonlyMap<string, Totals>;
+  #current: number;
   #checkAt: Instant = longAgo;
 
   constructor(node: NodeDriver, meter: RequestMeter) {
     this.#node = node;
     this.#meter = meter;
-    this.#present = this.#slotNow();
-    this.#before = this.#totals();
-    for (const { method, answer: form } of calls) {
+    this.#current = this.#slotNow();
+    this.#baseline = this.#totals();
+    for (const { method, answer: format } of calls) {
       node.calls.serve(method, ({ payload, reply }) => {
-        reply(form.encode(this.since(trafficRequest.decode(payload).from)));
+        reply(format.encode(this.since(trafficRequest.decode(payload).from)));
       });
     }
     node.onTick((now) => {
       if (now < this.#checkAt) return;
       this.#checkAt = (now + 1000) as Instant;
-      if (this.#slotNow() !== this.#present) this.#turn();
+      if (this.#slotNow() !== this.#current) this.#rotate();
     });
   }
 
   /** Returns the intervals starting at `from`, including the current partial one. */
   since(from: number): TrafficResponse {
     const slots = this.#slots.filter(({ at }) => at >= from);
-    const present = this.#present;
+    const present = this.#current;
     return { present, slots: [...slots, { at: present, rows: this.#rows(this.#totals()) }] };
   }
 
@@ -99,22 +99,22 @@ export class TrafficHistory {
   }
 
   /** Closes the current slot. The wall clock may have jumped either way. */
-  #turn(): void {
+  #rotate(): void {
     const totals = this.#totals();
-    this.#slots.push({ at: this.#present, rows: this.#rows(totals) });
-    this.#present = this.#slotNow();
-    const oldest = this.#present - slotsMax;
-    const retained = this.#slots.filter(({ at }) => at > oldest && at < this.#present);
+    this.#slots.push({ at: this.#current, rows: this.#rows(totals) });
+    this.#current = this.#slotNow();
+    const oldest = this.#current - slotsMax;
+    const retained = this.#slots.filter(({ at }) => at > oldest && at < this.#current);
     this.#slots.splice(0, this.#slots.length, ...retained);
-    this.#before = totals;
-    this.#meter.tidy();
+    this.#baseline = totals;
+    this.#meter.prune();
   }
 
   /** The traffic of each namespace since the current slot began. */
   #rows(totals: ReadonlyMap<string, Totals>): TrafficRow[] {
     const rows: TrafficRow[] = [];
     for (const [namespace, { latencies, failures, failed, counts }] of totals) {
-      const before = this.#before.get(namespace);
+      const before = this.#baseline.get(namespace);
       const { items, bytes } = counts;
       const sparse: number[] = [];
       for (const [bucket, count] of latencies.entries()) {

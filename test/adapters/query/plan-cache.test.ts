@@ -8,7 +8,7 @@ import { ResultCodec } from "../../../src/adapters/query/result-codec.js";
 const codec = new ResultCodec([]);
 const users = { version: "1", key: [], columns: [], changes: [] };
 const given: PlanContext = {
-  facts: {
+  state: {
     database: "1.1",
     schemas: ["public"],
     isReplica: false,
@@ -42,7 +42,7 @@ it.each<[string, Partial<PlanContext>, unknown]>([
   ["value", {}, "1"],
   ["unserializable value", {}, new Map()],
   ["scope", { scope: "tenant" }, 1],
-  ["session", { facts: { ...given.facts, text: "CET" } }, 1],
+  ["session", { state: { ...given.state, text: "CET" } }, 1],
   ["board", { board: { ...given.board, tables: {} } }, 1],
   ["analysis", { analysis: { ...given.analysis, bypass: "it locks rows" } }, 1],
   ["option", { options: { ...given.options, ttl: "1s" } }, 1],

@@ -14,7 +14,7 @@ import { eventually } from "../../eventually.js";
 import { noPostgres, postgresPrograms } from "../../origin/own-postgres.js";
 import { newPrisma } from "../prisma-client.js";
 import { prismaTables } from "../prisma-queries.js";
-import { QueryScene } from "./query-fixture.js";
+import { QueryFixture } from "./query-fixture.js";
 
 const isMissing = postgresPrograms() === undefined;
 if (isMissing) process.stderr.write(`skipped: queries on pinned connections; ${noPostgres}\n`);
@@ -23,15 +23,17 @@ const items = pgTable("items", { id: integer() });
 type Tables = Record<"items", { id: number }>;
 
 describe.skipIf(isMissing)("a connection", () => {
-  let scene: QueryScene;
+  let fixture: QueryFixture;
   let pool: pg.Pool;
   const untilHit = (run: () => PromiseLike<unknown>) =>
-    eventually(async () => expect(await scene.outcomes(async () => await run())).toEqual(["hit"]));
+    eventually(async () =>
+      expect(await fixture.outcomes(async () => await run())).toEqual(["hit"]),
+    );
   const cacheUses = async (run: () => PromiseLike<unknown>) =>
-    (await scene.outcomes(async () => await run())).filter((one) => /^(?:hit|miss)/.test(one));
+    (await fixture.outcomes(async () => await run())).filter((one) => /^(?:hit|miss)/.test(one));
 
   beforeAll(async () => {
-    scene = await QueryScene.start(`${prismaTables};
+    fixture = await QueryFixture.start(`${prismaTables};
       CREATE TABLE items (id int PRIMARY KEY); INSERT INTO items VALUES (1);
       CREATE SCHEMA tenant; CREATE TABLE tenant.items AS SELECT 2 AS id;
       CREATE FUNCTION use_schema(text) RETURNS text STABLE
@@ -47,20 +49,20 @@ describe.skipIf(isMissing)("a connection", () => {
         RETURN set_config('app.user', concat($1, false), true);
       CREATE FUNCTION briefly(text) RETURNS text STABLE
         AS $$ SELECT set_config('search_path', $1, true) $$ LANGUAGE sql`);
-    pool = new pg.Pool({ connectionString: scene.postgres.url, max: 3 });
+    pool = new pg.Pool({ connectionString: fixture.postgres.url, max: 3 });
   });
   afterAll(async () => {
     await pool?.end();
-    await scene?.[Symbol.asyncDispose]();
+    await fixture?.[Symbol.asyncDispose]();
   });
 
   it.each(["dialect", "cached()"])("pinned by Kysely never uses the cache: %s", async (form) => {
     const dialect = new PostgresDialect({ pool });
     const db = new Kysely<Tables>({
-      dialect: form === "dialect" ? cachedDialect(scene.cache, dialect) : dialect,
+      dialect: form === "dialect" ? cachedDialect(fixture.cache, dialect) : dialect,
     });
     const runCached = <Result>(run: () => Promise<Result>) =>
-      cached(scene.cache, run, scene.options);
+      cached(fixture.cache, run, fixture.options);
     const read = (from: Kysely<Tables>) => from.selectFrom("items").select("id").execute();
     const compiled = db.selectFrom("items").select("id").compile();
     const pinned: (() => Promise<unknown>)[] = [
@@ -100,24 +102,28 @@ describe.skipIf(isMissing)("a connection", () => {
     "select briefly_by_clause('tenant')",
     "DO $$ BEGIN PERFORM briefly('tenant'); SET LOCAL search_path TO tenant; END $$",
   ])("shares no rows after it returns to the pool with the settings of: %s", async (text) => {
-    const own = new pg.Pool({ connectionString: scene.postgres.url, max: 1 });
+    const own = new pg.Pool({ connectionString: fixture.postgres.url, max: 1 });
     onTestFinished(() => own.end());
     const db = new Kysely<Tables>({ dialect: new PostgresDialect({ pool: own }) });
-    const read = () => cached(scene.cache, db.selectFrom("items").selectAll(), scene.options);
+    const read = () => cached(fixture.cache, db.selectFrom("items").selectAll(), fixture.options);
     await untilHit(read);
     await db.connection().execute((one) => raw.raw(text).execute(one));
     if (text.includes("briefly")) await untilHit(read);
     else {
       // Check the reason, since a statement that may write also causes a brief bypass.
-      expect(await scene.outcomes(read)).toEqual([expect.stringContaining("may differ")]);
+      expect(await fixture.outcomes(read)).toEqual([expect.stringContaining("may differ")]);
       expect(await read()).toEqual([{ id: 2 }]);
     }
   });
 
   it.each(["pool", "ORM"])("keeps a transaction that was begun on the %s", async (where) => {
-    const own = new pg.Pool({ connectionString: scene.postgres.url, max: 1, idleTimeoutMillis: 0 });
+    const own = new pg.Pool({
+      connectionString: fixture.postgres.url,
+      max: 1,
+      idleTimeoutMillis: 0,
+    });
     onTestFinished(() => own.end());
-    const db = holdfastCache(scene.cache, drizzle(own), scene.options);
+    const db = holdfastCache(fixture.cache, drizzle(own), fixture.options);
     if (where === "ORM") await untilHit(() => db.select().from(items));
     await (where === "ORM" ? db.execute("BEGIN") : own.query("BEGIN"));
     await own.query("INSERT INTO items VALUES (5)");
@@ -129,7 +135,11 @@ describe.skipIf(isMissing)("a connection", () => {
   it("pinned by another copy of Kysely never uses the cache", async () => {
     const other = createRequire(import.meta.url)("kysely") as typeof import("kysely");
     expect(other.Kysely).not.toBe(Kysely);
-    const dialect = cachedDialect(scene.cache, new other.PostgresDialect({ pool }), scene.options);
+    const dialect = cachedDialect(
+      fixture.cache,
+      new other.PostgresDialect({ pool }),
+      fixture.options,
+    );
     const db = new other.Kysely<Tables>({ dialect });
     const read = (from: Kysely<Tables>) => from.selectFrom("items").select("id").execute();
     await untilHit(() => read(db));
@@ -137,18 +147,18 @@ describe.skipIf(isMissing)("a connection", () => {
   });
 
   it("pinned by Drizzle never uses the cache", async () => {
-    const db = holdfastCache(scene.cache, drizzle(pool), scene.options);
+    const db = holdfastCache(fixture.cache, drizzle(pool), fixture.options);
     await untilHit(() => db.select().from(items));
     const client = await pool.connect();
     const wrapper = { query: client.query.bind(client) } as pg.Pool;
-    const single = holdfastCache(scene.cache, drizzle(wrapper), scene.options);
+    const single = holdfastCache(fixture.cache, drizzle(wrapper), fixture.options);
     const pinned = [
       () => single.select().from(items),
       () => single.transaction(async (tx) => await tx.select().from(items)),
       () => db.transaction((tx) => tx.transaction(async (sub) => await sub.select().from(items))),
       () =>
         drizzle(pool).transaction(async (tx) => {
-          await holdfastCache(scene.cache, tx, scene.options).select().from(items);
+          await holdfastCache(fixture.cache, tx, fixture.options).select().from(items);
         }),
     ];
     try {
@@ -159,8 +169,8 @@ describe.skipIf(isMissing)("a connection", () => {
   });
 
   it("of Prisma's pool caches a computed field by its dependencies", async () => {
-    const db = newPrisma(scene.postgres.url).$extends(
-      prisma.holdfastCache(scene.cache, scene.options),
+    const db = newPrisma(fixture.postgres.url).$extends(
+      prisma.holdfastCache(fixture.cache, fixture.options),
     );
     onTestFinished(() => db.$disconnect());
     await pool.query("INSERT INTO users (id, email, role) VALUES (77, 'computed', 'USER')");
@@ -176,14 +186,14 @@ describe.skipIf(isMissing)("a connection", () => {
   });
 
   it("pinned by Prisma never uses the cache", async () => {
-    const db = newPrisma(scene.postgres.url).$extends(
-      prisma.holdfastCache(scene.cache, scene.options),
+    const db = newPrisma(fixture.postgres.url).$extends(
+      prisma.holdfastCache(fixture.cache, fixture.options),
     );
     const count = (from: typeof db) => from.user["count"]?.() as Promise<unknown>;
     const text = (from: typeof db) => from.$queryRawUnsafe("select id from items");
     for (const read of [count, text]) {
       const runCached = (run: () => Promise<unknown>) =>
-        prisma.cached(scene.cache, run, { tables: ["items"] });
+        prisma.cached(fixture.cache, run, { tables: ["items"] });
       await untilHit(() => runCached(() => read(db)));
       expect(await cacheUses(() => runCached(() => db.$transaction(read)))).toEqual([]);
       expect(await cacheUses(() => runCached(() => db.$transaction([read(db)])))).toEqual([]);

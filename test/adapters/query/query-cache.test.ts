@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { holdfastCache } from "../../../src/adapters/kysely.js";
 import { eventually } from "../../eventually.js";
 import { crashTolerantPool, noPostgres, postgresPrograms } from "../../origin/own-postgres.js";
-import { QueryScene } from "./query-fixture.js";
+import { QueryFixture } from "./query-fixture.js";
 
 const isMissing = postgresPrograms() === undefined;
 if (isMissing) process.stderr.write(`skipped: cached queries in trouble; ${noPostgres}\n`);
@@ -28,13 +28,13 @@ const schema = `
   INSERT INTO members VALUES (1, 'app')`;
 
 describe.skipIf(isMissing)("cached queries", () => {
-  let scene: QueryScene;
+  let fixture: QueryFixture;
   let db: Kysely<Tables>;
   const open = (url: string, more = {}) => {
     const pool = crashTolerantPool({ connectionString: url, max: 4 });
     const dialect = new PostgresDialect({ pool });
     return new Kysely<Tables>({
-      dialect: holdfastCache(scene.cache, dialect, { ...scene.options, ...more }),
+      dialect: holdfastCache(fixture.cache, dialect, { ...fixture.options, ...more }),
     });
   };
   const first = async () => {
@@ -43,12 +43,12 @@ describe.skipIf(isMissing)("cached queries", () => {
   };
 
   beforeAll(async () => {
-    scene = await QueryScene.start(schema, "5s");
-    db = open(scene.postgres.url);
+    fixture = await QueryFixture.start(schema, "5s");
+    db = open(fixture.postgres.url);
   });
   afterAll(async () => {
     await db?.destroy();
-    await scene?.[Symbol.asyncDispose]();
+    await fixture?.[Symbol.asyncDispose]();
   });
 
   it("coalesce concurrent callers into one query and propagate its error", async () => {
@@ -58,7 +58,7 @@ describe.skipIf(isMissing)("cached queries", () => {
         .select(["id", "name"])
         .where((eb) => eb("id", "<", 3))
         .execute();
-    const outcomes = await scene.outcomes(() => Promise.all(Array.from({ length: 50 }, slow)));
+    const outcomes = await fixture.outcomes(() => Promise.all(Array.from({ length: 50 }, slow)));
     expect(outcomes.filter((one) => one === "miss").length).toBeLessThan(5);
     const wrong = db.selectFrom("users").select("missing" as never);
     const errors = [wrong.execute(), wrong.execute()].map((one) => one.catch((error) => error));
@@ -66,51 +66,51 @@ describe.skipIf(isMissing)("cached queries", () => {
   });
 
   it("track tables that row-level security policies read", async () => {
-    const app = open(scene.postgres.url.replace("holdfast@", "app@"), { scope: "app" });
+    const app = open(fixture.postgres.url.replace("holdfast@", "app@"), { scope: "app" });
     const notes = async () => (await app.selectFrom("notes").select("id").execute()).length;
-    await eventually(async () => expect(await scene.outcomes(notes)).toEqual(["hit"]));
+    await eventually(async () => expect(await fixture.outcomes(notes)).toEqual(["hit"]));
     expect(await notes()).toBe(1);
-    await scene.postgres.sql("INSERT INTO members VALUES (2, 'app')");
+    await fixture.postgres.sql("INSERT INTO members VALUES (2, 'app')");
     await eventually(async () => expect(await notes()).toBe(2));
     await app.destroy();
   });
 
   it("return results that are too large to cache", async () => {
-    await scene.postgres.sql("INSERT INTO users VALUES (100, repeat('x', 9000000))");
+    await fixture.postgres.sql("INSERT INTO users VALUES (100, repeat('x', 9000000))");
     const large = () => db.selectFrom("users").select("name").where("id", "=", 100).execute();
     for (let turn = 0; turn < 2; turn++) expect((await large())[0]?.name).toHaveLength(9_000_000);
-    await scene.change("DELETE FROM users WHERE id = 100");
+    await fixture.change("DELETE FROM users WHERE id = 100");
   });
 
   it("are served during a database outage, and are correct after it", async () => {
-    await eventually(async () => expect(await scene.outcomes(first)).toEqual(["hit"]));
-    await scene.postgres.crash();
+    await eventually(async () => expect(await fixture.outcomes(first)).toEqual(["hit"]));
+    await fixture.postgres.crash();
     expect(await first()).toBe("old");
     // The worker cannot stream changes from the database either at that point.
     const outageHit = ["hit: the database is unreachable"];
     await eventually(async () => {
-      expect((await scene.outcomes(first)).slice(-1)).toEqual(outageHit);
+      expect((await fixture.outcomes(first)).slice(-1)).toEqual(outageHit);
     });
     await expect(db.selectFrom("users").select("id").execute()).rejects.toThrow();
-    await scene.postgres.begin();
-    await scene.postgres.sql("UPDATE users SET name = 'new' WHERE id = 1");
+    await fixture.postgres.begin();
+    await fixture.postgres.sql("UPDATE users SET name = 'new' WHERE id = 1");
     await eventually(async () => expect(await first()).toBe("new"));
-    await eventually(async () => expect(await scene.outcomes(first)).toEqual(["hit"]));
-    await scene.postgres.sql("UPDATE users SET name = 'newer' WHERE id = 1");
+    await eventually(async () => expect(await fixture.outcomes(first)).toEqual(["hit"]));
+    await fixture.postgres.sql("UPDATE users SET name = 'newer' WHERE id = 1");
     await eventually(async () => expect(await first()).toBe("newer"));
   });
 
   it("bypass the cache soon after the last worker stops", async () => {
-    await scene.leave();
+    await fixture.stopWorker();
     await eventually(async () => {
-      expect(await scene.outcomes(first)).toEqual([
+      expect(await fixture.outcomes(first)).toEqual([
         "database: the origin worker for this database is behind or has stopped",
       ]);
     });
-    await scene.postgres.sql("UPDATE users SET name = 'unseen' WHERE id = 1");
+    await fixture.postgres.sql("UPDATE users SET name = 'unseen' WHERE id = 1");
     expect(await first()).toBe("unseen");
-    await scene.follow();
-    await eventually(async () => expect(await scene.outcomes(first)).toEqual(["hit"]));
+    await fixture.startWorker();
+    await eventually(async () => expect(await fixture.outcomes(first)).toEqual(["hit"]));
     expect(await first()).toBe("unseen");
   });
 });

@@ -11,7 +11,7 @@ import { type CacheClient, connect } from "../../../src/sdk/index.js";
 import { noPostgres, postgresPrograms } from "../../origin/own-postgres.js";
 import { newPrisma } from "../prisma-client.js";
 import { prismaTables } from "../prisma-queries.js";
-import { QueryScene } from "./query-fixture.js";
+import { QueryFixture } from "./query-fixture.js";
 import { RandomSql, randomPrismaArgs, randomPrismaWrite, randomTables } from "./random-queries.js";
 
 const isMissing = postgresPrograms() === undefined;
@@ -23,32 +23,32 @@ const rounds = 30;
 type Pair = { readonly name: string; cached(): Promise<unknown>; uncached(): Promise<unknown> };
 
 describe.skipIf(isMissing)("cached results equal uncached ones", () => {
-  let scene: QueryScene;
+  let fixture: QueryFixture;
   let near: CacheClient;
   let pool: pg.Pool;
   const open = (cache: CacheClient) =>
-    new Kysely({ dialect: holdfastCache(cache, new PostgresDialect({ pool }), scene.options) });
+    new Kysely({ dialect: holdfastCache(cache, new PostgresDialect({ pool }), fixture.options) });
 
   beforeAll(async () => {
-    scene = await QueryScene.start(`${randomTables}; ${prismaTables};
+    fixture = await QueryFixture.start(`${randomTables}; ${prismaTables};
       ALTER TABLE users REPLICA IDENTITY FULL; ALTER TABLE "Post" REPLICA IDENTITY FULL`);
     const options = { near: { maxBytes: "8mb", namespaces: ["queries"] }, shared: false };
-    near = await connect({ endpoints: [scene.node.address], ...options });
-    pool = new pg.Pool({ connectionString: scene.postgres.url, max: 4, options: "-c jit=off" });
+    near = await connect({ endpoints: [fixture.node.address], ...options });
+    pool = new pg.Pool({ connectionString: fixture.postgres.url, max: 4, options: "-c jit=off" });
   });
   afterAll(async () => {
     await pool?.end();
     await near?.close();
-    await scene?.[Symbol.asyncDispose]();
+    await fixture?.[Symbol.asyncDispose]();
   });
 
   async function compare(pairs: readonly Pair[], nextWrite: () => string): Promise<void> {
     const alwaysCached = vi.spyOn(StatementRecord.prototype, "hitsRarely").mockReturnValue(false);
     onTestFinished(() => alwaysCached.mockRestore());
-    const writer = open(scene.cache);
+    const writer = open(fixture.cache);
     // Concurrent new statements would bypass the cache for the first rounds.
     for (const pair of pairs) await pair.cached();
-    scene.explanations.length = 0;
+    fixture.explanations.length = 0;
     for (let round = 0; round < rounds; round++) {
       const write = nextWrite();
       // Some loads race with the write.
@@ -59,10 +59,10 @@ describe.skipIf(isMissing)("cached results equal uncached ones", () => {
       });
       await Promise.all([...racing, ...checks]);
     }
-    const narrowHits = scene.explanations.filter(
+    const narrowHits = fixture.explanations.filter(
       ({ outcome, tags }) => outcome === "hit" && tags.some((tag) => tag.includes("=")),
     );
-    const reasons = new Set(scene.explanations.map(({ reason }) => reason));
+    const reasons = new Set(fixture.explanations.map(({ reason }) => reason));
     expect(narrowHits.length, [...reasons].join()).toBeGreaterThan((pairs.length * rounds) / 20);
   }
 
@@ -80,9 +80,9 @@ describe.skipIf(isMissing)("cached results equal uncached ones", () => {
 
   it.each(seeds)("for Prisma, with seed %i", async (seed) => {
     const random = new Random(seed);
-    const direct = newPrisma(scene.postgres.url);
+    const direct = newPrisma(fixture.postgres.url);
     onTestFinished(() => direct.$disconnect());
-    const reader = direct.$extends(prisma.holdfastCache(near, scene.options));
+    const reader = direct.$extends(prisma.holdfastCache(near, fixture.options));
     const pairs = Array.from({ length: 20 }, () => {
       const model = random.pick(["user", "post"] as const);
       const args = randomPrismaArgs(random, model);

@@ -15,18 +15,18 @@ import {
   queriesName,
 } from "../../../src/sdk/query-board.js";
 import { eventually } from "../../eventually.js";
-import { OwnPostgres } from "../../origin/own-postgres.js";
+import { TestPostgres } from "../../origin/own-postgres.js";
 import { type OneNode, startOneNode } from "../../server/one-node.js";
 
-export class QueryScene implements AsyncDisposable {
-  readonly postgres: OwnPostgres;
+export class QueryFixture implements AsyncDisposable {
+  readonly postgres: TestPostgres;
   readonly node: OneNode;
   readonly cache: CacheClient;
   readonly explanations: Explained[] = [];
   #maxStaleness = "";
   #worker: OriginWorker | undefined;
 
-  private constructor(postgres: OwnPostgres, node: OneNode, cache: CacheClient) {
+  private constructor(postgres: TestPostgres, node: OneNode, cache: CacheClient) {
     this.postgres = postgres;
     this.node = node;
     this.cache = cache;
@@ -36,19 +36,19 @@ export class QueryScene implements AsyncDisposable {
    * @param schema creates all tables; the worker follows those of the publication
    * @param maxStaleness by default so long that a busy machine causes no bypass
    */
-  static async start(schema: string, maxStaleness = "1m"): Promise<QueryScene> {
-    const [postgres, node] = await Promise.all([OwnPostgres.start(), startOneNode()]);
+  static async start(schema: string, maxStaleness = "1m"): Promise<QueryFixture> {
+    const [postgres, node] = await Promise.all([TestPostgres.start(), startOneNode()]);
     const cache = await connect({ endpoints: [node.address] });
-    const scene = new QueryScene(postgres, node, cache);
-    scene.#maxStaleness = maxStaleness;
+    const fixture = new QueryFixture(postgres, node, cache);
+    fixture.#maxStaleness = maxStaleness;
     const all = "FOR ALL TABLES WITH (publish_via_partition_root = true)";
     await postgres.sql(`${schema}; CREATE PUBLICATION holdfast ${all}`);
-    await scene.follow();
-    return scene;
+    await fixture.startWorker();
+    return fixture;
   }
 
   /** Starts the worker, and waits until applications can discover it. */
-  async follow(): Promise<void> {
+  async startWorker(): Promise<void> {
     const { address } = this.node;
     const options = { cache: address, postgres: this.postgres.url, queries: true };
     this.#worker = await OriginWorker.start({ ...options, max_staleness: this.#maxStaleness });
@@ -79,7 +79,7 @@ export class QueryScene implements AsyncDisposable {
     return items.get(keyOf(Object.values(row ?? {})[0] ?? "")).catch(() => undefined);
   }
 
-  async leave(): Promise<void> {
+  async stopWorker(): Promise<void> {
     await this.#worker?.close();
     this.#worker = undefined;
   }
@@ -111,7 +111,7 @@ export class QueryScene implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.leave();
+    await this.stopWorker();
     await this.cache.close();
     await this.node[Symbol.asyncDispose]();
     await this.postgres[Symbol.asyncDispose]();

@@ -15,12 +15,12 @@ import {
 import * as prisma from "../../../src/adapters/prisma.js";
 import { DatabaseSession } from "../../../src/adapters/query/database-session.js";
 import { PrismaTables } from "../../../src/adapters/query/prisma-models.js";
-import { changesSettings, mayWrite } from "../../../src/adapters/query/sql-words.js";
+import { changesSettings, mayWrite } from "../../../src/adapters/query/sql-lexer.js";
 import { eventually } from "../../eventually.js";
 import { crashTolerantPool, noPostgres, postgresPrograms } from "../../origin/own-postgres.js";
 import { newPrisma } from "../prisma-client.js";
 import { prismaTables } from "../prisma-queries.js";
-import { QueryScene } from "./query-fixture.js";
+import { QueryFixture } from "./query-fixture.js";
 
 const isMissing = postgresPrograms() === undefined;
 if (isMissing) process.stderr.write(`skipped: pitfalls of cached queries; ${noPostgres}\n`);
@@ -47,19 +47,20 @@ const schema = `${prismaTables};
   CREATE FUNCTION rename_all(text) RETURNS void AS 'UPDATE items SET name = $1' LANGUAGE sql`;
 
 describe.skipIf(isMissing)("pitfalls of cached queries", () => {
-  let scene: QueryScene;
+  let fixture: QueryFixture;
   const pools: pg.Pool[] = [];
   const newPool = () => {
-    pools.push(crashTolerantPool({ connectionString: scene.postgres.url, max: 2 }));
+    pools.push(crashTolerantPool({ connectionString: fixture.postgres.url, max: 2 }));
     return pools.at(-1) as pg.Pool;
   };
-  const newDrizzle = () => drizzle(newPool(), { cache: holdfastCache(scene.cache, scene.options) });
+  const newDrizzle = () =>
+    drizzle(newPool(), { cache: holdfastCache(fixture.cache, fixture.options) });
   const newKysely = (pool = newPool()) =>
     new Kysely<Tables>({ dialect: new PostgresDialect({ pool }) });
   const runCached = <Result>(query: { execute(): Promise<Result> }, more: QueryOptions = {}) =>
-    cached(scene.cache, query, { ...scene.options, ...more });
+    cached(fixture.cache, query, { ...fixture.options, ...more });
   const outcomeOf = async (run: () => PromiseLike<unknown>) =>
-    (await scene.outcomes(async () => await run())).join();
+    (await fixture.outcomes(async () => await run())).join();
   const untilHit = (run: () => PromiseLike<unknown>) =>
     eventually(async () => expect(await outcomeOf(run)).toBe("hit"));
   let changes = 0;
@@ -67,24 +68,24 @@ describe.skipIf(isMissing)("pitfalls of cached queries", () => {
   const expectInvalidated = async (run: () => PromiseLike<unknown>, id: number) => {
     await untilHit(run);
     const name = `change ${++changes}`;
-    await scene.change(`UPDATE items SET name = '${name}' WHERE id = ${id}`);
+    await fixture.change(`UPDATE items SET name = '${name}' WHERE id = ${id}`);
     await eventually(async () => expect(JSON.stringify(await run())).toContain(name));
   };
   let db: ReturnType<typeof newDrizzle>;
   let kysely: Kysely<Tables>;
 
   beforeAll(async () => {
-    scene = await QueryScene.start(schema);
+    fixture = await QueryFixture.start(schema);
     db = newDrizzle();
     kysely = newKysely();
   });
   afterAll(async () => {
     await Promise.all(pools.map((pool) => pool.end()));
-    await scene?.[Symbol.asyncDispose]();
+    await fixture?.[Symbol.asyncDispose]();
   });
 
   it("supports Drizzle's cache option for several databases without side effects", async () => {
-    const cache = holdfastCache(scene.cache, scene.options);
+    const cache = holdfastCache(fixture.cache, fixture.options);
     const both = [drizzle(newPool(), { cache }), drizzle({ client: newPool(), cache })];
     expect("$client" in {}).toBe(false);
     for (const one of both) {
@@ -121,7 +122,9 @@ describe.skipIf(isMissing)("pitfalls of cached queries", () => {
         await connection.executeQuery(CompiledQuery.raw(`SET search_path = ${schema}`));
       },
     });
-    const own = new Kysely<Tables>({ dialect: cachedDialect(scene.cache, dialect, scene.options) });
+    const own = new Kysely<Tables>({
+      dialect: cachedDialect(fixture.cache, dialect, fixture.options),
+    });
     const first = () => own.selectFrom("items").select("name").where("id", "=", 1).execute();
     await untilHit(() => db.select().from(items));
     expect(await outcomeOf(first)).toContain("connections may differ");
@@ -132,7 +135,7 @@ describe.skipIf(isMissing)("pitfalls of cached queries", () => {
   it("tracks a redefined view", async () => {
     const ids = () => runCached(kysely.selectFrom("few" as "items").select("id"), { tables: [] });
     await untilHit(ids);
-    await scene.postgres.sql("CREATE OR REPLACE VIEW few AS SELECT * FROM items WHERE id < 2");
+    await fixture.postgres.sql("CREATE OR REPLACE VIEW few AS SELECT * FROM items WHERE id < 2");
     await eventually(async () => expect(await ids()).toEqual([{ id: 1 }]));
   });
 
@@ -172,7 +175,7 @@ describe.skipIf(isMissing)("pitfalls of cached queries", () => {
         .from(items)
         .where(and(eq(items.id, 1), sql`name > ''`)),
     );
-    expect(scene.explanations[0]?.tags[0]).toMatch(/ =1$/);
+    expect(fixture.explanations[0]?.tags[0]).toMatch(/ =1$/);
   });
 
   it("tracks a table referenced in raw SQL", async () => {
@@ -197,7 +200,7 @@ describe.skipIf(isMissing)("pitfalls of cached queries", () => {
       "select current_setting('app.user', true)": "it reads a session setting",
     };
     for (const [query, reason] of Object.entries(reasons)) {
-      const run = () => cachedDrizzle(scene.cache, db.execute(sql.raw(query)), { tables });
+      const run = () => cachedDrizzle(fixture.cache, db.execute(sql.raw(query)), { tables });
       expect(await outcomeOf(run)).toContain(reason);
     }
     const scanOutcome = (table: keyof Tables, more: QueryOptions = {}) =>
@@ -219,7 +222,7 @@ describe.skipIf(isMissing)("pitfalls of cached queries", () => {
     const query = kysely.selectFrom("items").select("id").where("id", "=", 6);
     await untilHit(() => runCached(query));
     await untilHit(() => runCached(query, { tags: ["six"] }));
-    await scene.cache.invalidateTags(["six"]);
+    await fixture.cache.invalidateTags(["six"]);
     expect(await outcomeOf(() => runCached(query, { tags: ["six"] }))).toBe("miss");
   });
 
@@ -266,8 +269,8 @@ describe.skipIf(isMissing)("pitfalls of cached queries", () => {
   });
 
   it("isolates tenants whose filter a later Prisma extension adds", async () => {
-    const base = newPrisma(scene.postgres.url).$extends(
-      prisma.holdfastCache(scene.cache, scene.options),
+    const base = newPrisma(fixture.postgres.url).$extends(
+      prisma.holdfastCache(fixture.cache, fixture.options),
     );
     type Call = { args: object; query: (args: object) => unknown };
     const postsOf = async (authorId: number) => {
@@ -289,7 +292,7 @@ describe.skipIf(isMissing)("pitfalls of cached queries", () => {
     await eventually(() => expect(pool.idleCount).toBe(pool.totalCount));
     const inUse = await pool.connect();
     onTestFinished(() => inUse.release());
-    await scene.postgres.crash();
+    await fixture.postgres.crash();
     for (let turn = 0; turn < 5; turn++) expect(await run()).toEqual([{ id: 8 }]);
   });
 });
@@ -310,8 +313,8 @@ it("stops caching permanently after a connection's settings have changed", async
   let [path, now] = ["a", 0];
   const clock = vi.spyOn(performance, "now").mockImplementation(() => now);
   onTestFinished(() => clock.mockRestore());
-  const ask = async () => [{ id: "1", replica: "false", schemas: "[]", state: path }];
-  const [tainted, mixed] = [new DatabaseSession(ask), new DatabaseSession(ask)];
+  const query = async () => [{ id: "1", replica: "false", schemas: "[]", state: path }];
+  const [tainted, mixed] = [new DatabaseSession(query), new DatabaseSession(query)];
   tainted.disableCaching("changed");
   for (path of ["a", "b", "a", "a", "a"]) {
     await Promise.all([tainted.get(), mixed.get()]);

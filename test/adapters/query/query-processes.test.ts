@@ -8,11 +8,11 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { behindReason } from "../../../src/adapters/query/query-load.js";
 import { Random } from "../../../src/base/random.js";
 import { eventually } from "../../eventually.js";
-import { noPostgres, type OwnPostgres, postgresPrograms } from "../../origin/own-postgres.js";
+import { noPostgres, postgresPrograms, type TestPostgres } from "../../origin/own-postgres.js";
 import { importTypeScript, optimizeLate } from "../../support/node-options.js";
 import { prismaTables } from "../prisma-queries.js";
 import type { Request, Response, Setup } from "./orm-process.js";
-import { QueryScene } from "./query-fixture.js";
+import { QueryFixture } from "./query-fixture.js";
 
 const isMissing = postgresPrograms() === undefined;
 if (isMissing) process.stderr.write(`skipped: cached queries of two processes; ${noPostgres}\n`);
@@ -22,19 +22,22 @@ const orms = ["drizzle", "postgresJs", "neon", "kysely", "prisma"] as const;
 const ids = [1, 2, 3];
 
 describe.skipIf(isMissing)("cached results equal uncached ones in two processes", () => {
-  let scene: QueryScene;
-  let current: OwnPostgres;
-  let lagging: OwnPostgres;
+  let fixture: QueryFixture;
+  let current: TestPostgres;
+  let lagging: TestPostgres;
   const apps: ChildProcess[] = [];
   const exited = new AbortController();
 
   beforeAll(async () => {
-    scene = await QueryScene.start(`${prismaTables}; UPDATE users SET seen = '2025-03-01';
+    fixture = await QueryFixture.start(`${prismaTables}; UPDATE users SET seen = '2025-03-01';
       ALTER TABLE "Post" REPLICA IDENTITY FULL`);
-    [current, lagging] = await Promise.all([scene.postgres.standby(), scene.postgres.standby()]);
-    const urls = { primary: scene.postgres.url, current: current.url, lagging: lagging.url };
+    [current, lagging] = await Promise.all([
+      fixture.postgres.standby(),
+      fixture.postgres.standby(),
+    ]);
+    const urls = { primary: fixture.postgres.url, current: current.url, lagging: lagging.url };
     for (const zone of ["UTC", "Asia/Tokyo"]) {
-      const setup: Setup = { cache: scene.node.address, urls, isCustomized: zone !== "UTC" };
+      const setup: Setup = { cache: fixture.node.address, urls, isCustomized: zone !== "UTC" };
       const options = {
         execArgv: [optimizeLate, ...importTypeScript],
         env: { ...process.env, TZ: zone },
@@ -50,7 +53,7 @@ describe.skipIf(isMissing)("cached results equal uncached ones in two processes"
   });
   afterAll(async () => {
     for (const app of apps) app.kill("SIGKILL");
-    for (const part of [current, lagging, scene]) await part?.[Symbol.asyncDispose]();
+    for (const part of [current, lagging, fixture]) await part?.[Symbol.asyncDispose]();
   });
 
   async function send(app: ChildProcess, request: Request): Promise<Response> {
@@ -59,8 +62,8 @@ describe.skipIf(isMissing)("cached results equal uncached ones in two processes"
     return (await once(app, "message", exited))[0];
   }
 
-  async function caughtUp(standby: OwnPostgres): Promise<void> {
-    const [end] = await scene.postgres.sql<{ at: string }>("SELECT pg_current_wal_lsn() AS at");
+  async function caughtUp(standby: TestPostgres): Promise<void> {
+    const [end] = await fixture.postgres.sql<{ at: string }>("SELECT pg_current_wal_lsn() AS at");
     const replayed = "SELECT WHERE pg_last_wal_replay_lsn() >= $1";
     await eventually(async () => expect(await standby.sql(replayed, [end?.at])).toHaveLength(1), 2);
   }
@@ -100,7 +103,7 @@ describe.skipIf(isMissing)("cached results equal uncached ones in two processes"
       await lagging.sql("SELECT pg_wal_replay_pause()");
       const outcomes: string[] = [];
       for (let round = 0; round < 5; round++) {
-        if (round === 2 && restarts.includes(orm)) await scene.leave();
+        if (round === 2 && restarts.includes(orm)) await fixture.stopWorker();
         // The first write is certain to affect a result.
         const action = round === 0 ? "pay" : random.pick(["pay", "movePost"] as const);
         const id = round === 0 ? Number(reads[0]?.id) : random.pick(ids);
@@ -110,7 +113,7 @@ describe.skipIf(isMissing)("cached results equal uncached ones in two processes"
         await Promise.all([
           writer && send(writer, write),
           racer && send(racer, { ...random.pick(reads), server: "lagging", isCached: true }),
-          round === 2 && restarts.includes(orm) && scene.follow(),
+          round === 2 && restarts.includes(orm) && fixture.startWorker(),
         ]);
         await caughtUp(current);
         for (const read of reads)

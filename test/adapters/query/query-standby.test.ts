@@ -6,11 +6,11 @@ import { cached, holdfastCache } from "../../../src/adapters/drizzle.js";
 import { isDatabaseUnavailable } from "../../../src/adapters/query/database-errors.js";
 import { eventually } from "../../eventually.js";
 import { postgresPrograms } from "../../origin/own-postgres.js";
-import { QueryScene } from "./query-fixture.js";
+import { QueryFixture } from "./query-fixture.js";
 
 it.skipIf(postgresPrograms() === undefined)("survives a lost connection in a miss", async () => {
-  await using scene = await QueryScene.start("CREATE TABLE notes (id int PRIMARY KEY)");
-  await using standby = await scene.postgres.standby();
+  await using fixture = await QueryFixture.start("CREATE TABLE notes (id int PRIMARY KEY)");
+  await using standby = await fixture.postgres.standby();
   let breaksAt: RegExp | undefined;
   const config = { connectionString: standby.url, max: 1, connectionTimeoutMillis: 20_000 };
   const pool = new pg.Pool(config).on("error", () => undefined);
@@ -22,10 +22,10 @@ it.skipIf(postgresPrograms() === undefined)("survives a lost connection in a mis
       return query(sent, ...more);
     });
   });
-  const db = holdfastCache(scene.cache, drizzle(pool), scene.options);
+  const db = holdfastCache(fixture.cache, drizzle(pool), fixture.options);
   const read = (tag: string) =>
-    cached(scene.cache, async () => await db.execute("SELECT id FROM notes"), { tags: [tag] });
-  await eventually(async () => expect(await scene.outcomes(() => read("warm"))).toEqual(["hit"]));
+    cached(fixture.cache, async () => await db.execute("SELECT id FROM notes"), { tags: [tag] });
+  await eventually(async () => expect(await fixture.outcomes(() => read("warm"))).toEqual(["hit"]));
   for (const [tag, statement] of Object.entries({ query: /FROM notes/, begin: /^begin/i })) {
     breaksAt = statement;
     await expect(read(tag), tag).rejects.toSatisfy(isDatabaseUnavailable);

@@ -11,7 +11,7 @@ import {
   endsWithCommit,
   shiftParameters,
   truncated,
-} from "../../../src/adapters/query/sql-words.js";
+} from "../../../src/adapters/query/sql-lexer.js";
 import { StatementRecord } from "../../../src/adapters/query/statement-stats.js";
 import { TextMap } from "../../../src/adapters/query/text-map.js";
 import { eventually } from "../../eventually.js";

@@ -24,7 +24,7 @@ import { eventually } from "../../eventually.js";
 import { noPostgres, postgresPrograms } from "../../origin/own-postgres.js";
 import { newPrisma, type TestPrisma } from "../prisma-client.js";
 import { prismaTables } from "../prisma-queries.js";
-import { QueryScene } from "./query-fixture.js";
+import { QueryFixture } from "./query-fixture.js";
 
 const isMissing = postgresPrograms() === undefined;
 if (isMissing) process.stderr.write(`skipped: writes and cached queries; ${noPostgres}\n`);
@@ -47,34 +47,34 @@ const schema = `${prismaTables}; ALTER TABLE users REPLICA IDENTITY FULL;
   ALTER TABLE guarded ENABLE ROW LEVEL SECURITY; CREATE POLICY own ON guarded USING (near(id, 1))`;
 
 describe.skipIf(isMissing)("the query cache", () => {
-  let scene: QueryScene;
+  let fixture: QueryFixture;
   /** One connection, so that a write that waited for a second one would hang. */
   const open = (more: QueryCacheOptions = {}, config: pg.PoolConfig = {}) => {
     const dialect = new PostgresDialect({
-      pool: new pg.Pool({ connectionString: scene.postgres.url, max: 1, ...config }),
+      pool: new pg.Pool({ connectionString: fixture.postgres.url, max: 1, ...config }),
     });
     const db = new Kysely<object>({
-      dialect: holdfastCache(scene.cache, dialect, { ...scene.options, ...more }),
+      dialect: holdfastCache(fixture.cache, dialect, { ...fixture.options, ...more }),
     });
     onTestFinished(() => db.destroy());
     return db;
   };
   const openPostgresJs = (config: object = {}) => {
-    const client = postgres(scene.postgres.url, { max: 1, ...config });
+    const client = postgres(fixture.postgres.url, { max: 1, ...config });
     onTestFinished(() => client.end());
-    return forDrizzle.holdfastCache(scene.cache, drizzle(client), scene.options);
+    return forDrizzle.holdfastCache(fixture.cache, drizzle(client), fixture.options);
   };
   const run = async (db: Kysely<object>, text: string, values: unknown[] = []) =>
     (await db.executeQuery(CompiledQuery.raw(text, values))).rows;
   const untilHit = (read: () => Promise<unknown>) =>
-    eventually(async () => expect(await scene.outcomes(read)).toEqual(["hit"]));
+    eventually(async () => expect(await fixture.outcomes(read)).toEqual(["hit"]));
   const title = 'SELECT title FROM "Post" WHERE id = 1';
   const update = (to: string) => `UPDATE "Post" SET title = '${to}' WHERE id = 1`;
 
   beforeAll(async () => {
-    scene = await QueryScene.start(schema);
+    fixture = await QueryFixture.start(schema);
   });
-  afterAll(() => scene?.[Symbol.asyncDispose]());
+  afterAll(() => fixture?.[Symbol.asyncDispose]());
 
   const [byId, byOrg] = ["orgs: rows with the same id", "issues: rows with the same org"];
   it.each<[string, unknown[], string[]]>([
@@ -99,7 +99,7 @@ describe.skipIf(isMissing)("the query cache", () => {
   ])("reports what invalidates: %s", async (from, values, changes) => {
     const [db, statement] = [open({ scope: "server" }), `SELECT * FROM ${from}`];
     await untilHit(() => run(db, statement, values));
-    expect(queryStats(scene.cache).find((one) => one.statement === statement)).toMatchObject({
+    expect(queryStats(fixture.cache).find((one) => one.statement === statement)).toMatchObject({
       hits: 1,
       invalidatedBy: changes.map((change) => `public.${change}`),
     });
@@ -119,14 +119,14 @@ describe.skipIf(isMissing)("the query cache", () => {
     const db = open();
     await eventually(async () => {
       await run(db, statement);
-      const stats = queryStats(scene.cache).find((one) => one.statement === statement);
+      const stats = queryStats(fixture.cache).find((one) => one.statement === statement);
       expect(stats).toMatchObject({ misses: 0, bypassReason: expect.stringContaining(reason) });
     });
     expect(await run(db, "SELECT * FROM pg_prepared_statements")).toEqual([]);
   });
 
   it.each(["days", "every_day()"])("does not lock all partitions to analyze %s", async (from) => {
-    const client = await scene.postgres.connect();
+    const client = await fixture.postgres.connect();
     onTestFinished(() => client.end());
     const query = async (text: string, values: readonly string[] = []) =>
       (await client.query(text, [...values])).rows;
@@ -141,16 +141,16 @@ describe.skipIf(isMissing)("the query cache", () => {
   it("bypasses the cache while another session analyzes, and then retries", async () => {
     const db = open();
     const read = () => run(db, title);
-    await scene.postgres.sql(`SELECT pg_advisory_lock(${analysisLock})`);
-    const outcomes = await scene.outcomes(read);
-    await scene.postgres.sql("SELECT pg_advisory_unlock_all()");
+    await fixture.postgres.sql(`SELECT pg_advisory_lock(${analysisLock})`);
+    const outcomes = await fixture.outcomes(read);
+    await fixture.postgres.sql("SELECT pg_advisory_unlock_all()");
     expect(outcomes).toEqual([`database: ${busyReason}`]);
     await untilHit(read);
   });
 
   it.each(["Kysely", "postgres.js"])("shares results of %s only if parsers match", async (orm) => {
     const text = "SELECT role FROM users WHERE id = 1";
-    const [type] = await scene.postgres.sql<{ oid: number }>(`SELECT '"Role"'::regtype::oid`);
+    const [type] = await fixture.postgres.sql<{ oid: number }>(`SELECT '"Role"'::regtype::oid`);
     const oid = Number(type?.oid);
     const readWith = async (parse: (text: string) => unknown): Promise<unknown[]> => {
       if (orm === "Kysely") {
@@ -163,7 +163,7 @@ describe.skipIf(isMissing)("the query cache", () => {
     };
     const lower = (role: string) => role.toLowerCase();
     expect(await readWith(lower)).toEqual([{ role: "admin" }]);
-    expect(await scene.outcomes(() => readWith(lower))).toEqual(["hit"]);
+    expect(await fixture.outcomes(() => readWith(lower))).toEqual(["hit"]);
     expect(await readWith((role) => role.slice(0, 1))).toEqual([{ role: "A" }]);
   });
 
@@ -177,11 +177,11 @@ describe.skipIf(isMissing)("the query cache", () => {
   });
 
   it("invalidates a row with its parent only when one of the two changes", async () => {
-    await scene.change(`INSERT INTO users (id, email, role) VALUES (7, 'o''7', 'USER')`);
+    await fixture.change(`INSERT INTO users (id, email, role) VALUES (7, 'o''7', 'USER')`);
     const db = open();
-    const plain = newPrisma(scene.postgres.url);
+    const plain = newPrisma(fixture.postgres.url);
     onTestFinished(() => plain.$disconnect());
-    const prisma = plain.$extends(forPrisma.holdfastCache(scene.cache, scene.options));
+    const prisma = plain.$extends(forPrisma.holdfastCache(fixture.cache, fixture.options));
     const select = { mentor: { select: { email: true } } };
     const join = "SELECT m.email FROM users u JOIN users m ON m.id = u.mentor_id";
     const lateral = `SELECT m.email FROM users u LEFT JOIN LATERAL
@@ -203,7 +203,7 @@ describe.skipIf(isMissing)("the query cache", () => {
     ]) {
       await run(db, `UPDATE users SET ${change}`);
       for (const read of reads) {
-        expect(await scene.outcomes(read), `${read} after ${change}`).toEqual([outcome]);
+        expect(await fixture.outcomes(read), `${read} after ${change}`).toEqual([outcome]);
         expect(/\w@x/.exec(JSON.stringify(await read()))?.[0]).toBe(email);
       }
     }
@@ -222,8 +222,8 @@ describe.skipIf(isMissing)("the query cache", () => {
   it("warns if another Prisma extension takes over the reads", async () => {
     const warn = vi.spyOn(process, "emitWarning").mockReturnValue();
     onTestFinished(() => warn.mockRestore());
-    const db = newPrisma(scene.postgres.url)
-      .$extends(forPrisma.holdfastCache(async () => scene.cache))
+    const db = newPrisma(fixture.postgres.url)
+      .$extends(forPrisma.holdfastCache(async () => fixture.cache))
       .$extends({ query: { $allOperations: async () => [] } });
     await db.user["findMany"]?.();
     expect(warn).toHaveBeenCalledWith(expect.stringContaining("read-replicas"), "HoldfastWarning");
@@ -231,8 +231,8 @@ describe.skipIf(isMissing)("the query cache", () => {
 
   it("invalidates before a write returns, for every kind of write", async () => {
     const [reader, kysely, byDrizzle] = [open(), open(), openPostgresJs()];
-    const prisma = newPrisma(scene.postgres.url).$extends(
-      forPrisma.holdfastCache(scene.cache, scene.options),
+    const prisma = newPrisma(fixture.postgres.url).$extends(
+      forPrisma.holdfastCache(fixture.cache, fixture.options),
     );
     onTestFinished(() => prisma.$disconnect());
     const byModel = (db: TestPrisma, to: string) =>
@@ -253,14 +253,14 @@ describe.skipIf(isMissing)("the query cache", () => {
       interactive: (to) =>
         prisma.$transaction((tx) => tx.$transaction((inner) => byModel(inner, to))),
     };
-    const unrelated = await scene.postgres.connect();
+    const unrelated = await fixture.postgres.connect();
     onTestFinished(() => unrelated.end());
     await unrelated.query("BEGIN; INSERT INTO orgs VALUES (9)");
     for (const [name, write] of Object.entries(writes)) {
       await untilHit(() => run(reader, title));
       await write(name);
       // A bypass would protect this process only.
-      expect(await scene.outcomes(() => run(reader, title)), name).toEqual(["miss"]);
+      expect(await fixture.outcomes(() => run(reader, title)), name).toEqual(["miss"]);
       expect(await run(reader, title)).toEqual([{ title: name }]);
     }
   });
@@ -269,13 +269,13 @@ describe.skipIf(isMissing)("the query cache", () => {
     const db = open();
     const read = () => run(db, 'SELECT title FROM "Post" WHERE author_id = 3');
     await untilHit(read);
-    const before = await scene.board();
-    await scene.leave();
+    const before = await fixture.board();
+    await fixture.stopWorker();
     const written = run(db, `UPDATE "Post" SET title = 'takeover' WHERE id = 3`);
-    const [rows] = await Promise.all([written.then(read), scene.follow()]);
+    const [rows] = await Promise.all([written.then(read), fixture.startWorker()]);
     expect(rows).toEqual([{ title: "takeover" }]);
     await eventually(async () =>
-      expect(((await scene.board()) ?? before)?.id).not.toBe(before?.id),
+      expect(((await fixture.board()) ?? before)?.id).not.toBe(before?.id),
     );
   });
 
@@ -290,9 +290,9 @@ describe.skipIf(isMissing)("the query cache", () => {
   it("completes a write that no worker confirms, and reads it", async () => {
     const db = open();
     await untilHit(() => run(db, title));
-    await scene.leave();
+    await fixture.stopWorker();
     for (const writeWait of [0, 50]) {
-      await cached(scene.cache, () => run(db, update(`${writeWait}`)), { writeWait });
+      await cached(fixture.cache, () => run(db, update(`${writeWait}`)), { writeWait });
       expect(await run(db, title)).toEqual([{ title: `${writeWait}` }]);
     }
     expect(() => open({ writeWait: "soon" })).toThrow("writeWait");

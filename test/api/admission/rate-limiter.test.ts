@@ -5,14 +5,14 @@ import { instant } from "../../../src/base/time.js";
 import { connect, text } from "../../../src/sdk/index.js";
 import { startOneNode } from "../../server/one-node.js";
 
-function bounds(perClient: number | undefined, perUser: number | undefined) {
+function createLimiters(perClient: number | undefined, perUser: number | undefined) {
   const time = { now: 0 };
   const clock = { now: () => instant(time.now), wall: () => time.now };
   return { time, all: new RateLimiters({ perClient, perUser }, clock) };
 }
 
 it("limits each client separately and returns a retry delay", () => {
-  const { time, all } = bounds(10, undefined);
+  const { time, all } = createLimiters(10, undefined);
   const [one, other] = [all.open("ada"), all.open("ada")];
   for (let request = 0; request < 10; request++) one?.take();
   const details = { retryAfterMs: 100 };
@@ -25,7 +25,7 @@ it("limits each client separately and returns a retry delay", () => {
 });
 
 it("counts all clients of a user together, and unary callers by their address", () => {
-  const { all } = bounds(undefined, 5);
+  const { all } = createLimiters(undefined, 5);
   all.open("ada")?.take(3);
   all.caller("ipv4:1", "ada")?.take(2);
   expect(() => all.open("ada")?.take()).toThrow("rate limit exceeded");

@@ -94,18 +94,18 @@ it("watches the cluster only while a page is open", async () => {
 
 it("accepts requests from its own pages and those of other cluster nodes", async () => {
   for (const origin of [`http://127.0.0.1:${port}`, "http://localhost:7502"]) {
-    source.asked.length = 0;
+    source.actions.length = 0;
     const headers = { ...json, origin };
     const { status, headers: got } = await send("POST", "/console/action", headers, {
       body: drain,
     });
     expect([status, got["access-control-allow-origin"]]).toEqual([200, origin]);
-    expect(source.asked).toEqual([JSON.parse(drain)]);
+    expect(source.actions).toEqual([JSON.parse(drain)]);
   }
 });
 
 it("rejects cross-site requests and DNS rebinding", async () => {
-  source.asked.length = 0;
+  source.actions.length = 0;
   const host = `evil.example:${port}`;
   for (const headers of [
     json,
@@ -127,7 +127,7 @@ it("rejects cross-site requests and DNS rebinding", async () => {
   // A cross-site form can send text/plain, but not JSON.
   const form = { ...sameOrigin(), "content-type": "text/plain" };
   expect((await send("POST", "/console/action", form, { body: drain })).status).toBe(400);
-  expect(source.asked).toEqual([]);
+  expect(source.actions).toEqual([]);
 });
 
 it("explains why an action is invalid", async () => {

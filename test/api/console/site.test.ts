@@ -13,10 +13,10 @@ it.each([
   ["printer.local:7501", false, true],
   ["evil.example:7501", false, false],
   ["local.evil.example", false, false],
-])("%s: on loopback %s, on a network %s", (host, here, nearby) => {
+])("%s: on loopback %s, on a network %s", (host, onLoopback, onNetwork) => {
   const isAccepted = (isLocal: boolean) => {
     const visit = { headers: { host }, isSecure: false, isLocal, nodes };
     return crossSiteProblem(visit, false) === undefined;
   };
-  expect([isAccepted(true), isAccepted(false)]).toEqual([here, nearby]);
+  expect([isAccepted(true), isAccepted(false)]).toEqual([onLoopback, onNetwork]);
 });

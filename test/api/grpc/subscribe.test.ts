@@ -40,13 +40,13 @@ class Subscriber {
     this.#call.write(first);
   }
 
-  get news(): Update[] {
+  get updates(): Update[] {
     const all = this.responses.flatMap(({ shards }) => shards as Update[]);
     return all.filter(({ shard }) => shard === this.#shard);
   }
 
   get events(): Event[] {
-    return this.news.flatMap(({ events }) => events);
+    return this.updates.flatMap(({ events }) => events);
   }
 
   /**
@@ -82,24 +82,24 @@ async function written(text: string, more: Message = {}): Promise<number> {
 
 it("delivers every change in shard order and signals when it has caught up", async () => {
   const shard = await written("{a}1");
-  const follower = new Subscriber(shard, start(shard));
-  await follower.probe(7);
-  expect(follower.events).toEqual([]);
-  expect(follower.news[0]).toMatchObject({ gap: false, slots: { lo: expect.any(Number) } });
+  const subscriber = new Subscriber(shard, start(shard));
+  await subscriber.probe(7);
+  expect(subscriber.events).toEqual([]);
+  expect(subscriber.updates[0]).toMatchObject({ gap: false, slots: { lo: expect.any(Number) } });
   await written("{a}1", { tags: ["red"] });
   await node.call("CacheService.Increment", item("{a}n"));
   await node.call("CacheService.Touch", { ...item("{a}1"), ttl_ms: 5000 });
   await node.call("CacheService.Invalidate", { namespace: "default", tags: ["red"] });
   await node.call("CacheService.Delete", item("{a}1"));
   await node.call("CacheService.Invalidate", { namespace: "default" });
-  await follower.probe(8);
+  await subscriber.probe(8);
   expect(
-    follower.events.map(({ key, tag, whole_namespace: whole }) => whole || tag || `${key}`),
+    subscriber.events.map(({ key, tag, whole_namespace: whole }) => whole || tag || `${key}`),
   ).toEqual(["{a}1", "{a}n", "{a}1", "red", "{a}1", true]);
-  const sequences = follower.events.map(({ sequence }) => sequence);
+  const sequences = subscriber.events.map(({ sequence }) => sequence);
   expect(sequences).toEqual([...sequences].sort((a, b) => a - b));
-  expect(follower.news.at(-1)?.sequence).toBeGreaterThanOrEqual(sequences.at(-1) ?? 0);
-  follower.close();
+  expect(subscriber.updates.at(-1)?.sequence).toBeGreaterThanOrEqual(sequences.at(-1) ?? 0);
+  subscriber.close();
 });
 
 it("resumes after a position or reports a gap", async () => {
@@ -107,42 +107,42 @@ it("resumes after a position or reports a gap", async () => {
   const first = new Subscriber(shard, start(shard));
   await written("{b}2");
   await first.until(() => first.events.length > 0);
-  const { epoch, sequence } = first.news.at(-1) as Update;
+  const { epoch, sequence } = first.updates.at(-1) as Update;
   first.close();
   await written("{b}3");
   const next = new Subscriber(shard, { positions: [{ shard, epoch, sequence }] });
   await next.until(() => next.events.length > 0);
   expect(next.events.map(({ key }) => `${key}`)).toEqual(["{b}3"]);
-  expect(next.news.every(({ gap }) => !gap)).toBe(true);
+  expect(next.updates.every(({ gap }) => !gap)).toBe(true);
   next.close();
   const wrongEpoch = new Subscriber(shard, { positions: [{ shard, epoch: epoch + 1, sequence }] });
-  await wrongEpoch.until(() => wrongEpoch.news.length > 0);
-  expect(wrongEpoch.news[0]).toMatchObject({ gap: true, events: [] });
+  await wrongEpoch.until(() => wrongEpoch.updates.length > 0);
+  expect(wrongEpoch.updates[0]).toMatchObject({ gap: true, events: [] });
   wrongEpoch.close();
 });
 
 it("filters by the requested namespaces", async () => {
   await node.call("AdminService.CreateNamespace", { name: "other" });
   const shard = await written("{c}1");
-  const follower = new Subscriber(shard, { ...start(shard), namespaces: ["other"] });
-  await follower.probe(1);
+  const subscriber = new Subscriber(shard, { ...start(shard), namespaces: ["other"] });
+  await subscriber.probe(1);
   await written("{c}1");
   await eventually(() => written("{c}2", { namespace: "other" }));
-  await follower.until(() => follower.events.some(({ key }) => `${key}` === "{c}2"));
-  expect(follower.events.every(({ namespace }) => namespace === "other")).toBe(true);
-  follower.close();
+  await subscriber.until(() => subscriber.events.some(({ key }) => `${key}` === "{c}2"));
+  expect(subscriber.events.every(({ namespace }) => namespace === "other")).toBe(true);
+  subscriber.close();
 });
 
 it("sends heartbeats while idle", async () => {
-  const follower = new Subscriber(0, start(0));
-  await follower.until(() => follower.responses.length > 0);
-  const before = follower.responses.length;
-  await follower.until(() => follower.responses.length > before + 1);
-  follower.close();
+  const subscriber = new Subscriber(0, start(0));
+  await subscriber.until(() => subscriber.responses.length > 0);
+  const before = subscriber.responses.length;
+  await subscriber.until(() => subscriber.responses.length > before + 1);
+  subscriber.close();
 });
 
 it("refuses invalid requests with a specific error", async () => {
-  const follower = new Subscriber(0, { positions: [{ shard: 70_000 }] });
-  await follower.until(() => follower.ended !== undefined);
-  expect(follower.ended).toMatchObject({ code: status.INVALID_ARGUMENT });
+  const subscriber = new Subscriber(0, { positions: [{ shard: 70_000 }] });
+  await subscriber.until(() => subscriber.ended !== undefined);
+  expect(subscriber.ended).toMatchObject({ code: status.INVALID_ARGUMENT });
 });

@@ -5,38 +5,38 @@ import { afterAll, beforeAll, beforeEach, expect, it } from "vitest";
 import { eventually } from "../../eventually.js";
 import { type RedisNode, startRedisNode } from "../../redis/redis-node.js";
 
-let listener: RedisNode;
+let node: RedisNode;
 let redis: Redis;
 beforeAll(async () => {
-  listener = await startRedisNode();
-  redis = listener.client();
+  node = await startRedisNode();
+  redis = node.client();
   await eventually(() => {
-    if (listener.running.node.state.clusterVersion < 3) throw new Error("not upgraded yet");
+    if (node.running.node.state.clusterVersion < 3) throw new Error("not upgraded yet");
   });
 });
-afterAll(() => listener[Symbol.asyncDispose]());
+afterAll(() => node[Symbol.asyncDispose]());
 beforeEach(() => redis.flushall());
 
 /** Resolves once `count` clients are blocked. */
-async function waiting(count: number): Promise<void> {
+async function untilBlocked(count: number): Promise<void> {
   await eventually(async () => {
     expect(await redis.info("clients")).toContain(`blocked_clients:${count}\r`);
   });
 }
 
 /** Blocks a client behind the others. It adds its name to `served` when it is unblocked. */
-async function waitBehind(others: number, served: string[], name: string): Promise<void> {
-  const client = listener.client();
+async function blockBehind(others: number, served: string[], name: string): Promise<void> {
+  const client = node.client();
   client.blpop("{q}", 0).then(
     (reply) => served.push(`${name} ${reply?.[1]}`),
     () => undefined,
   );
-  await waiting(others + 1);
+  await untilBlocked(others + 1);
 }
 
 it("serves blocked clients in FIFO order, one element each", async () => {
   const served: string[] = [];
-  for (const [at, name] of ["a", "b", "c"].entries()) await waitBehind(at, served, name);
+  for (const [at, name] of ["a", "b", "c"].entries()) await blockBehind(at, served, name);
   await redis.rpush("{q}", "1", "2");
   await eventually(() => expect(served).toEqual(["a 1", "b 2"]));
   expect(await redis.exists("{q}")).toBe(0);
@@ -46,18 +46,18 @@ it("serves blocked clients in FIFO order, one element each", async () => {
 });
 
 it("delivers nothing to disconnected or unblocked clients", async () => {
-  const [gone, ended, last] = [listener.client(), listener.client(), listener.client()];
+  const [gone, ended, last] = [node.client(), node.client(), node.client()];
   gone.brpop("q", 0).catch(() => undefined);
-  await waiting(1);
+  await untilBlocked(1);
   const id = await ended.client("ID");
   const failed = ended.brpop("q", 0).catch((error: Error) => error.message);
-  await waiting(2);
+  await untilBlocked(2);
   const reply = last.brpop("q", 0);
-  await waiting(3);
+  await untilBlocked(3);
   gone.disconnect();
   expect(await redis.call("CLIENT", "UNBLOCK", String(id), "ERROR")).toBe(1);
   expect(await failed).toContain("UNBLOCKED");
-  await waiting(1);
+  await untilBlocked(1);
   await redis.lpush("q", "x");
   expect(await reply).toEqual(["q", "x"]);
 });
@@ -70,10 +70,10 @@ it("never waits in a script, as in Redis 7.4", async () => {
 });
 
 it("chains an element through several lists, and stays blocked on a wrong type", async () => {
-  const [first, second] = [listener.client(), listener.client()];
+  const [first, second] = [node.client(), node.client()];
   const moved = first.blmove("{q}a", "{q}b", "LEFT", "RIGHT", 0);
   const taken = second.blpop("{q}b", "{q}c", 0);
-  await waiting(2);
+  await untilBlocked(2);
   await redis.set("{q}a", "text");
   await redis.del("{q}a");
   await redis.rpush("{q}a", "x");
@@ -82,28 +82,28 @@ it("chains an element through several lists, and stays blocked on a wrong type",
 });
 
 it("blocks on sorted sets and times out", async () => {
-  const client = listener.client();
+  const client = node.client();
   expect(await client.bzpopmin("z", 0.05)).toBeNull();
   const reply = client.bzpopmax("z", 0);
-  await waiting(1);
+  await untilBlocked(1);
   await redis.zadd("z", 1, "a", 2, "b");
   expect(await reply).toEqual(["z", "b", "2"]);
   expect(await client.zrange("z", 0, -1)).toEqual(["a"]);
 });
 
 it("does not treat a tiny timeout as infinite", async () => {
-  expect(await listener.client().bzpopmin("z", 0.0001)).toBeNull();
+  expect(await node.client().bzpopmin("z", 0.0001)).toBeNull();
 });
 
 it("detects a disconnect despite commands pipelined behind a blocking one", async () => {
-  const socket = connect(listener.proxy, "127.0.0.1").setNoDelay();
+  const socket = connect(node.proxy, "127.0.0.1").setNoDelay();
   socket.write("BRPOP q 0\r\n");
   for (let sent = 0; sent < 40; sent++) {
-    await waiting(1);
+    await untilBlocked(1);
     socket.write("PING\r\n");
   }
   socket.end();
-  await waiting(0);
+  await untilBlocked(0);
   await redis.lpush("q", "x");
   expect(await redis.llen("q")).toBe(1);
 });

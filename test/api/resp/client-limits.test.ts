@@ -22,7 +22,7 @@ afterAll(async () => {
 });
 
 /** A raw connection and the data received on it. */
-async function stranger(port = listener.proxy) {
+async function rawClient(port = listener.proxy) {
   const socket = connect(port, "127.0.0.1");
   sockets.push(socket);
   const output = { text: "", isClosed: false };
@@ -34,26 +34,26 @@ async function stranger(port = listener.proxy) {
     output.isClosed = true;
   });
   await new Promise<void>((resolve) => socket.once("connect", resolve));
-  return { socket, said: output };
+  return { socket, output };
 }
 
-async function keptForClients(): Promise<number> {
+async function clientMemory(): Promise<number> {
   return Number(/mem_clients_normal:(\d+)/.exec(await redis.info("memory"))?.[1]);
 }
 
 it("reads no more requests of a client that leaves its replies unread", async () => {
   await redis.set("large", Buffer.alloc(mib, "v"));
-  const { socket, said } = await stranger();
+  const { socket, output } = await rawClient();
   socket.pause();
   // Two gigabytes of replies, through the fast path and through steps.
   socket.write("GET large\r\nGETRANGE large 0 -1\r\n".repeat(1000));
-  await eventually(async () => expect(await keptForClients()).toBeGreaterThan(0));
+  await eventually(async () => expect(await clientMemory()).toBeGreaterThan(0));
   expect(await redis.ping()).toBe("PONG");
-  expect(await keptForClients()).toBeLessThan(32 * mib);
-  expect(said.isClosed).toBe(false);
+  expect(await clientMemory()).toBeLessThan(32 * mib);
+  expect(output.isClosed).toBe(false);
   socket.destroy();
   // Only the client names remain.
-  await eventually(async () => expect(await keptForClients()).toBeLessThan(1000));
+  await eventually(async () => expect(await clientMemory()).toBeLessThan(1000));
 });
 
 it("rejects a stream counter that it cannot store, and keeps the stream", async () => {
@@ -68,14 +68,14 @@ it("rejects a stream counter that it cannot store, and keeps the stream", async 
 });
 
 it("disconnects a subscriber that does not read, without affecting the others", async () => {
-  const { socket, said } = await stranger();
+  const { socket, output } = await rawClient();
   socket.write("SUBSCRIBE news\r\n");
-  await eventually(() => expect(said.text).toContain("subscribe"));
+  await eventually(() => expect(output.text).toContain("subscribe"));
   socket.pause();
   const reader = listener.client();
-  let heard = 0;
+  let received = 0;
   reader.on("message", () => {
-    heard++;
+    received++;
   });
   await reader.subscribe("news");
   const message = Buffer.alloc(4 * mib, "m");
@@ -83,12 +83,12 @@ it("disconnects a subscriber that does not read, without affecting the others", 
   for (let receivers = 2; receivers === 2; ) {
     published++;
     receivers = await redis.publish("news", message);
-    await eventually(() => expect(heard).toBe(published));
+    await eventually(() => expect(received).toBe(published));
   }
   expect(published * message.length).toBeGreaterThan(limits.respUnreadBytesMax);
   // A paused socket does not notice that it was closed.
   socket.resume();
-  await eventually(() => expect(said.isClosed).toBe(true));
+  await eventually(() => expect(output.isClosed).toBe(true));
 });
 
 it("serves a reply longer than one message, and rejects one beyond the limit", async () => {
@@ -103,15 +103,15 @@ it("serves a reply longer than one message, and rejects one beyond the limit", a
 
 it("serves others between the slow requests of one client", async () => {
   const script = "local n = 0 for i = 1, 40000 do n = n + i end return n";
-  const slow = await stranger();
+  const slow = await rawClient();
   const request = `*3\r\n$4\r\nEVAL\r\n$${script.length}\r\n${script}\r\n$1\r\n0\r\n`;
   const count = 100;
   slow.socket.write(request.repeat(count));
-  const answered = () => slow.said.text.split("\r\n").length - 1;
-  await eventually(() => expect(answered()).toBeGreaterThan(0), 1);
+  const replyCount = () => slow.output.text.split("\r\n").length - 1;
+  await eventually(() => expect(replyCount()).toBeGreaterThan(0), 1);
   expect(await redis.ping()).toBe("PONG");
-  expect(answered()).toBeLessThan(count);
-  await eventually(() => expect(answered()).toBe(count));
+  expect(replyCount()).toBeLessThan(count);
+  await eventually(() => expect(replyCount()).toBe(count));
 });
 
 it("closes a connection after a protocol error, even if the client keeps it open", async () => {
@@ -121,10 +121,10 @@ it("closes a connection after a protocol error, even if the client keeps it open
     ["*1\r\n$536870912\r\n", "invalid bulk length"],
     [Buffer.alloc(limits.respLineBytesMax + 100, 1), "too big inline request"],
   ] as const) {
-    const { socket, said } = await stranger();
+    const { socket, output } = await rawClient();
     socket.write(bytes);
-    await eventually(() => expect(said.text).toBe(`-ERR Protocol error: ${error}\r\n`));
-    await eventually(() => expect(said.isClosed).toBe(true));
+    await eventually(() => expect(output.text).toBe(`-ERR Protocol error: ${error}\r\n`));
+    await eventually(() => expect(output.isClosed).toBe(true));
   }
 });
 
@@ -141,12 +141,12 @@ it("uses little memory for a transaction with many short replies", async () => {
   for (let at = 0; at < 5000; at++) many.get("short");
   const before = process.memoryUsage().arrayBuffers;
   const done = many.exec();
-  let most = 0;
-  const look = setInterval(() => {
-    most = Math.max(most, process.memoryUsage().arrayBuffers - before);
+  let peak = 0;
+  const sampler = setInterval(() => {
+    peak = Math.max(peak, process.memoryUsage().arrayBuffers - before);
   }, 1);
   expect(await done).toHaveLength(5000);
-  clearInterval(look);
+  clearInterval(sampler);
   // A buffer for each of them would take 160 MB.
-  expect(most).toBeLessThan(50 * mib);
+  expect(peak).toBeLessThan(50 * mib);
 });

@@ -25,12 +25,13 @@ const fill = (key: string, fields: readonly string[]) =>
 describe("expiring hash fields", () => {
   it("are hidden from every read, including chunked ones", async () => {
     for (let from = 0; from < 2500; from += 250) await fill("h", names(250, from));
-    const gone = names(2500).filter((_, at) => at % 3 > 0);
+    const expired = names(2500).filter((_, at) => at % 3 > 0);
     const left = names(2500)
       .filter((_, at) => at % 3 === 0)
       .sort();
     await expire("h", 600_000, left.slice(0, 100));
-    for (let at = 0; at < gone.length; at += 200) await expire("h", 1, gone.slice(at, at + 200));
+    for (let at = 0; at < expired.length; at += 200)
+      await expire("h", 1, expired.slice(at, at + 200));
     await eventually(async () => expect(await redis.hlen("h")).toBe(left.length));
     expect(Object.keys(await redis.hgetall("h")).sort()).toEqual(left);
     expect(((await redis.hrandfield("h", 5000)) as string[]).sort()).toEqual(left);
@@ -70,25 +71,25 @@ describe("expiring hash fields", () => {
 
   it("invalidate a tracking client's cached hash", async () => {
     const [reader, listener] = [endpoint.client(), endpoint.client({ protocol: 2 })];
-    const forgotten: string[] = [];
-    listener.on("messageBuffer", (_channel, keys) => forgotten.push(String(keys)));
+    const invalidated: string[] = [];
+    listener.on("messageBuffer", (_channel, keys) => invalidated.push(String(keys)));
     const id = await listener.client("ID");
     await listener.subscribe("__redis__:invalidate");
     await fill("h", names(2));
     await reader.call("CLIENT", "TRACKING", "ON", "REDIRECT", id, "NOLOOP");
     await reader.multi().call("HPEXPIRE", "h", 50, "FIELDS", 1, "f0").hgetall("h").exec();
-    await eventually(() => expect(forgotten).toContain("h"));
+    await eventually(() => expect(invalidated).toContain("h"));
     reader.disconnect();
   });
 });
 
 describe("keyspace notifications", () => {
-  async function listen(letters: string): Promise<string[]> {
+  async function listen(classes: string): Promise<string[]> {
     const subscriber = endpoint.client();
     const events: string[] = [];
     subscriber.on("pmessage", (_pattern, channel, key) => events.push(`${channel} ${key}`));
     await subscriber.psubscribe("__keyevent@*");
-    await redis.config("SET", "notify-keyspace-events", letters);
+    await redis.config("SET", "notify-keyspace-events", classes);
     return events;
   }
   afterAll(() => redis.config("SET", "notify-keyspace-events", ""));

@@ -20,7 +20,7 @@ import { PeerRequests } from "../../../src/service/peer-requests.js";
 import { SingleShard } from "../../cache/single-shard.js";
 import { eventually } from "../../eventually.js";
 import { type RedisNode, startRedisNode } from "../../redis/redis-node.js";
-import { stillWorld } from "../../redis/step-world.js";
+import { frozenEnv } from "../../redis/step-world.js";
 
 type Line = readonly string[];
 
@@ -76,14 +76,14 @@ describe("on a forwarding node", () => {
   function watchForwards(isLost: (forward: number) => boolean = () => false) {
     const { calls } = other.running.node;
     const call = calls.call.bind(calls);
-    const seen = { sent: 0, open: 0, mostOpen: 0 };
+    const seen = { sent: 0, open: 0, maxOpen: 0 };
     const requests = countRequests();
     vi.spyOn(calls, "call").mockImplementation((request, done) => {
       if (!/^(data|runs)/.test(request.method)) return call(request, done);
       const number = ++seen.sent;
       let open = request.method === "runs" ? 1 : requests.last;
       seen.open += open;
-      seen.mostOpen = Math.max(seen.mostOpen, seen.open);
+      seen.maxOpen = Math.max(seen.maxOpen, seen.open);
       call(request, (outcome) => {
         seen.open -= open;
         open = 0;
@@ -158,10 +158,10 @@ describe("on a forwarding node", () => {
   it("a write that changes nothing still counts for read-your-writes", async () => {
     const keys = times(20, (at) => `member:${at}`);
     for (const key of keys) await owner.client().sadd(key, "x");
-    const far = other.client();
+    const proxied = other.client();
     const requests = countRequests();
     const noted = vi.spyOn(SlotSequences.prototype, "note");
-    for (const key of keys) expect(await far.sadd(key, "x")).toBe(0);
+    for (const key of keys) expect(await proxied.sadd(key, "x")).toBe(0);
     expect(requests.total).toBeGreaterThan(0);
     expect(noted.mock.calls.length).toBeGreaterThanOrEqual(requests.total);
   });
@@ -172,7 +172,7 @@ describe("on a forwarding node", () => {
     expect(await pipelined(other.client(), lines)).toEqual(times(500, () => "OK"));
     expect(seen.sent).toBeGreaterThan(0);
     expect(seen.sent).toBeLessThan(25);
-    expect(seen.mostOpen).toBe(1);
+    expect(seen.maxOpen).toBe(1);
     expect(await owner.client().get("{together}49")).toBe("499");
   });
 
@@ -206,24 +206,24 @@ describe("on a forwarding node", () => {
   });
 
   it("pauses while the client reads no replies, and then resumes", async () => {
-    const [near, far] = [owner.client(), other.client()];
+    const [direct, proxied] = [owner.client(), other.client()];
     const value = "x".repeat(16_000);
-    await near.set("{slow}value", value);
-    await far.ping();
-    far.stream.pause();
+    await direct.set("{slow}value", value);
+    await proxied.ping();
+    proxied.stream.pause();
     const reads = times(100, () => "{slow}value");
     const lines = times(40, () => [
       ["INCR", "{slow}count"],
       ["MGET", ...reads],
     ]).flat();
-    const replies = pipelined(far, lines);
+    const replies = pipelined(proxied, lines);
     await eventually(async () => {
-      const count = await near.get("{slow}count");
+      const count = await direct.get("{slow}count");
       await delay(500);
-      expect([count === null, await near.get("{slow}count")]).toEqual([false, count]);
+      expect([count === null, await direct.get("{slow}count")]).toEqual([false, count]);
     });
-    expect(Number(await near.get("{slow}count"))).toBeLessThan(18);
-    far.stream.resume();
+    expect(Number(await direct.get("{slow}count"))).toBeLessThan(18);
+    proxied.stream.resume();
     expect((await replies).filter((_, at) => at % 2 === 0)).toEqual(times(40, (at) => `${at + 1}`));
   });
 
@@ -254,11 +254,11 @@ describe("on a forwarding node", () => {
         [["BLPOP", key(), "0.001"]],
       ]);
     const lines = times(600, (at) => (random.chance(0.05) ? rare(at) : [usual(at)])).flat();
-    const near = owner.client();
-    await near.flushall();
+    const direct = owner.client();
+    await direct.flushall();
     const expected: string[] = [];
-    for (const line of lines) expected.push(...(await pipelined(near, [line])));
-    await near.flushall();
+    for (const line of lines) expected.push(...(await pipelined(direct, [line])));
+    await direct.flushall();
     expect(await pipelined(other.client(), lines)).toEqual(expected);
   });
 
@@ -278,10 +278,10 @@ describe("on a forwarding node", () => {
         [random.pick(["PERSIST", "GET", "GETDEL"]), text],
       ]);
     });
-    const [near, far] = [owner.client(), other.client()];
-    await near.flushall();
-    const expected = await pipelined(near, lines);
-    await near.flushall();
+    const [direct, proxied] = [owner.client(), other.client()];
+    await direct.flushall();
+    const expected = await pipelined(direct, lines);
+    await direct.flushall();
     const { calls } = other.running.node;
     const call = calls.call.bind(calls);
     vi.spyOn(calls, "call").mockImplementation((request, done) => {
@@ -292,7 +292,7 @@ describe("on a forwarding node", () => {
     const replies: string[] = [];
     while (replies.length < lines.length) {
       const end = replies.length + random.pick([1, 1, 1, 12]);
-      replies.push(...(await pipelined(far, lines.slice(replies.length, end))));
+      replies.push(...(await pipelined(proxied, lines.slice(replies.length, end))));
     }
     expect(replies).toEqual(expected);
     const outcomes = sent.mock.calls.flatMap(([run]) => run.commands.map((one) => one.outcome));
@@ -334,7 +334,7 @@ describe("on a forwarding node", () => {
 });
 
 describe("a batched pipeline operation", () => {
-  const steps = createStepProgram(stillWorld());
+  const steps = createStepProgram(frozenEnv());
 
   function run(shard: SingleShard, ...lines: readonly string[]) {
     const commands = lines.map((line) => line.split(" ").map(utf8));

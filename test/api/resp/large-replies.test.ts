@@ -2,7 +2,7 @@
 
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { expect, it } from "vitest";
-import { RepliesDue } from "../../../src/api/resp/replies-due.js";
+import { ReplyQueue } from "../../../src/api/resp/reply-queue.js";
 import { forSlots } from "../../../src/api/resp/slot-rounds.js";
 import { ReplyWriter } from "../../../src/resp/reply-writer.js";
 import { startRedisNode } from "../../redis/redis-node.js";
@@ -25,7 +25,7 @@ it("limits the reads in flight by the size of their values", async () => {
 
 it("writes one part of a long reply in each turn, while the client reads", async () => {
   const writer = new ReplyWriter();
-  const due = new RepliesDue(() => undefined);
+  const due = new ReplyQueue(() => undefined);
   due.push({ kind: "encoded", bytes: new Uint8Array(9 * mib) }, 2);
   const written = (portion: "all" | "part" | "none"): number => {
     due.write(writer, portion);

@@ -61,12 +61,12 @@ describe("a single-slot database", () => {
   });
 
   it("sends tracking invalidations with the client's key names", async () => {
-    const [reader, hearer] = [listener.client(), listener.client({ protocol: 2 })];
+    const [reader, subscriber] = [listener.client(), listener.client({ protocol: 2 })];
     const messages: string[] = [];
-    const id = await hearer.client("ID");
+    const id = await subscriber.client("ID");
     await reader.call("CLIENT", "TRACKING", "ON", "REDIRECT", String(id));
-    hearer.on("message", (_channel, keys) => messages.push(String(keys)));
-    await hearer.subscribe("__redis__:invalidate");
+    subscriber.on("message", (_channel, keys) => messages.push(String(keys)));
+    await subscriber.subscribe("__redis__:invalidate");
     await reader.set("seen", "1");
     await reader.get("seen");
     await listener.client().set("seen", "2");

@@ -12,9 +12,9 @@ import type { Shard } from "../../../src/model/shard-map.js";
 const [self, other] = [nodeId("n1"), nodeId("n2")];
 
 /** Two nodes, with all primaries on the remote one. */
-async function stand() {
+async function setUp() {
   const state = { now: instant(0) as Instant, isConnected: true, isFrozen: false };
-  const unanswered: ((outcome: unknown) => void)[] = [];
+  const pending: ((outcome: unknown) => void)[] = [];
   const primary = { node: other, incarnation: incarnation(2) };
   const slots = { lo: slot(0), hi: slot(16_383) };
   const shards = [{ id: shardId(0), slots, primary, inSync: [primary] } as unknown as Shard];
@@ -28,8 +28,8 @@ async function stand() {
     map,
     calls: {
       serve: () => undefined,
-      call: (_question: unknown, receive: (outcome: unknown) => void) => {
-        if (state.isFrozen) unanswered.push(receive);
+      call: (_request: unknown, receive: (outcome: unknown) => void) => {
+        if (state.isFrozen) pending.push(receive);
         else receive({ kind: "answered", answer });
       },
     } as never,
@@ -42,11 +42,11 @@ async function stand() {
   });
   await peers.awaitAddresses();
   const view = new ClusterView({ self, map, peers, isServed: () => true });
-  return { state, peers, view, unanswered };
+  return { state, peers, view, pending };
 }
 
 it("does not redirect to a recently lost node until it is known to be alive", async () => {
-  const { state, peers, view } = await stand();
+  const { state, peers, view } = await setUp();
   const ports = async () => JSON.stringify(await view.slots());
   expect(peers.addressOf(other)).toBe("127.0.0.1:7552");
   expect(await ports()).toContain("7552");
@@ -65,15 +65,15 @@ it("does not redirect to a recently lost node until it is known to be alive", as
 });
 
 it("stops waiting for a frozen node after one timeout, until it responds again", async () => {
-  const { state, peers, unanswered } = await stand();
+  const { state, peers, pending } = await setUp();
   const bytes = Uint8Array.of(1);
   const message = { kind: "publish", channel: bytes, message: bytes, isSharded: false } as const;
   state.isFrozen = true;
   const first = peers.broadcast(message);
-  unanswered.pop()?.({ kind: "timed-out" });
+  pending.pop()?.({ kind: "timed-out" });
   expect(await first).toBe(0);
   expect(await peers.broadcast(message)).toBe(0);
-  expect(unanswered, "it is still sent").toHaveLength(1);
+  expect(pending, "it is still sent").toHaveLength(1);
   state.isFrozen = false;
   peers.tick(instant(5000));
   expect(await peers.broadcast(message)).toBe(1);

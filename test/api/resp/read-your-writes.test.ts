@@ -12,7 +12,7 @@ beforeAll(async () => {
 afterAll(async () => listener[Symbol.asyncDispose]());
 
 /** Runs a command on a new connection, and returns the sync token to pass to the next one. */
-async function pastAfter(...args: readonly string[]): Promise<string | null> {
+async function tokenAfter(...args: readonly string[]): Promise<string | null> {
   const headers = { authorization: "Bearer any" };
   const response = await fetch(listener.url, {
     method: "POST",
@@ -24,18 +24,19 @@ async function pastAfter(...args: readonly string[]): Promise<string | null> {
 }
 
 it("tracks fast-path writes and session reads wherever replicas may serve reads", async () => {
-  expect(await pastAfter("SET", "key", "value")).toBeNull();
+  expect(await tokenAfter("SET", "key", "value")).toBeNull();
   await using client = await connect({ endpoints: [listener.endpoint] });
-  const follow = async (mode: string): Promise<void> => {
+  const setReadMode = async (mode: string): Promise<void> => {
     await client.admin.setNamespace("default", { read_mode: mode });
-    const isThere = () => expect(listener.running.node.state.namespaces.get("default")?.config);
-    await eventually(() => isThere().toMatchObject({ readMode: mode }));
+    const expectConfig = () =>
+      expect(listener.running.node.state.namespaces.get("default")?.config);
+    await eventually(() => expectConfig().toMatchObject({ readMode: mode }));
   };
-  await follow("bounded");
-  const written = await pastAfter("SET", "key", "value");
+  await setReadMode("bounded");
+  const written = await tokenAfter("SET", "key", "value");
   expect(written).toMatch(/\w+/);
-  expect(await pastAfter("GET", "key")).toBeNull();
-  await follow("session");
-  expect(await pastAfter("GET", "key")).toBe(written);
-  expect(await pastAfter("STRLEN", "key")).toBe(written);
+  expect(await tokenAfter("GET", "key")).toBeNull();
+  await setReadMode("session");
+  expect(await tokenAfter("GET", "key")).toBe(written);
+  expect(await tokenAfter("STRLEN", "key")).toBe(written);
 });

@@ -39,7 +39,7 @@ const separateWrites: Record<string, Request[]> = {
   "a command behind DBSIZE": [["DBSIZE"], ["DEL", "{a}data"]],
 };
 
-const knowable: Record<string, Request> = {
+const atQueueTime: Record<string, Request> = {
   "keys in two slots": ["SUNIONSTORE", "{b}all", "{b}all", "{a}set"],
   RENAME: ["RENAME", "{a}set", "{b}set"],
   "a script in two slots": script("return 1", "{a}x", "{b}x"),
@@ -86,7 +86,7 @@ beforeEach(() => client.pipeline([...fill, ["SADD", "{a}set", ...many]]));
 afterAll(() => listener?.[Symbol.asyncDispose]());
 
 describe("a transaction", () => {
-  it.each(Object.entries(knowable))("is aborted as a whole by %s", async (_name, rejected) => {
+  it.each(Object.entries(atQueueTime))("is aborted as a whole by %s", async (_name, rejected) => {
     for (const [name, write] of Object.entries({ ...writes, ...separateWrites })) {
       for (const requests of [
         [rejected, ...write],
@@ -139,10 +139,10 @@ describe("a transaction", () => {
       await client.pipeline([...fill, ["DEL", "{a}count"]]);
       const requests = Array.from({ length: count }, () => [["INCR", "{a}count"], failing]).flat();
       const replies = await client.transaction([...requests, ["GET", "{a}data"]]);
-      const wanted = many
+      const expected = many
         .slice(1, count + 1)
         .flatMap((n) => [n, expect.stringMatching(/^-ERR.*no/)]);
-      expect(replies).toEqual([...wanted, "1"]);
+      expect(replies).toEqual([...expected, "1"]);
     }
   });
 
@@ -222,8 +222,8 @@ describe("a transaction", () => {
         }
       }
     }
-    const wanted = Array.from({ length: sent }, (_, n) => ["message", "c", `${n}`]);
-    await eventually(() => expect(subscriber.pushed).toEqual(wanted));
+    const expected = Array.from({ length: sent }, (_, n) => ["message", "c", `${n}`]);
+    await eventually(() => expect(subscriber.pushed).toEqual(expected));
   });
 
   it("is never separated from its database or its MULTI by the rate limit", async () => {
@@ -254,7 +254,7 @@ it.each([
   ["/pipeline", [["SELECT", 99], ["FLUSHDB"]]],
   ["/db/99/multi-exec", [["FLUSHDB"]]],
   ["/multi-exec", [["SELECT", 99], ["FLUSHDB"]]],
-  ["/multi-exec", [["FLUSHDB"], knowable["RENAME"]]],
+  ["/multi-exec", [["FLUSHDB"], atQueueTime["RENAME"]]],
 ])("runs no part of a rejected HTTP request: %s %j", async (path, body) => {
   const sent = body === undefined ? {} : { method: "POST", body: JSON.stringify(body) };
   const response = await fetch(listener.url + path, {

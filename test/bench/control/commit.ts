@@ -7,25 +7,25 @@ import type { cache } from "../../../src/gen/messages.js";
 import { adminServiceDefinition } from "../../../src/gen/services.js";
 import type { UnaryMethod } from "../../../src/sdk/call/unary-call.js";
 import type { BenchCluster } from "../../support/cluster.js";
-import { say, type TimeBudget } from "../../support/command-line.js";
+import { log, type TimeBudget } from "../../support/command-line.js";
 import { median, rounded, type Summary, summarize } from "../../support/samples.js";
 import { EtcdPeer, etcdVersion } from "./etcd-peer.js";
 
 /** Latency of one kind of change: over all samples, and the median of the runs' medians. */
-export type CommitFigures = Summary & { readonly medianOfRunsMs: number };
+export type CommitStats = Summary & { readonly medianOfRunsMs: number };
 
 export type CommitResult = {
   readonly runs: number;
   readonly changesPerRun: number;
   /** A no-op command sent to the leader over gRPC, which measures only the commit. */
-  readonly bare: CommitFigures & Verdict;
+  readonly bare: CommitStats & Verdict;
   /** A namespace change sent to the leader, which reconfigures every shard. */
-  readonly change: CommitFigures & Verdict;
+  readonly change: CommitStats & Verdict;
   /** The same through the SDK, which first fetches the leader's position. */
-  readonly sdkChange: CommitFigures & Verdict;
+  readonly sdkChange: CommitStats & Verdict;
   /** Includes waiting until it is effective everywhere, as `cachectl namespace set --wait` does. */
-  readonly effective: CommitFigures & Verdict;
-  readonly etcdPut: CommitFigures | { readonly skipped: string };
+  readonly effective: CommitStats & Verdict;
+  readonly etcdPut: CommitStats | { readonly skipped: string };
   /** Based on `bare`, which is equivalent to an etcd put. */
   readonly met: boolean | null;
 };
@@ -37,11 +37,11 @@ type Verdict = {
   readonly met: boolean | null;
 };
 
-/** A method of making a change; `turn` makes consecutive changes differ. */
-type Way = {
+/** A method of making a change; `iteration` makes consecutive changes differ. */
+type Method = {
   readonly name: string;
   readonly runs: number[][];
-  change(turn: number): Promise<void>;
+  change(iteration: number): Promise<void>;
 };
 
 const namespace = "bench-control";
@@ -62,84 +62,99 @@ export async function measureCommits(
   const leader = await LeaderClient.of(cluster);
   const installed = etcdVersion() !== undefined;
   await using etcd = installed ? await EtcdPeer.start(options.etcdPort) : undefined;
-  const bare: Way = { name: "bare", runs: [], change: () => leader.commitNothing() };
-  const direct: Way = { name: "change", runs: [], change: (turn) => leader.setNamespace(turn) };
-  const sdk: Way = {
+  const bare: Method = { name: "bare", runs: [], change: () => leader.commitNoOp() };
+  const direct: Method = {
+    name: "change",
+    runs: [],
+    change: (iteration) => leader.setNamespace(iteration),
+  };
+  const sdk: Method = {
     name: "change by SDK",
     runs: [],
-    change: async (turn) => {
-      await admin.setNamespace(namespace, { max_items: String(itemsOf(turn)) });
+    change: async (iteration) => {
+      await admin.setNamespace(namespace, { max_items: String(itemsOf(iteration)) });
     },
   };
-  const effective: Way = {
+  const effective: Method = {
     name: "in effect",
     runs: [],
-    change: async (turn) => {
-      const { index } = await admin.setNamespace(namespace, { max_items: String(itemsOf(turn)) });
+    change: async (iteration) => {
+      const { index } = await admin.setNamespace(namespace, {
+        max_items: String(itemsOf(iteration)),
+      });
       await admin.waitEffective(namespace, index);
     },
   };
-  const put: Way | undefined = etcd && {
+  const put: Method | undefined = etcd && {
     name: "etcd put",
     runs: [],
-    change: (turn) => etcd.put(`namespace/${namespace}`, `max_items=${itemsOf(turn)}`.padEnd(64)),
+    change: (iteration) =>
+      etcd.put(`namespace/${namespace}`, `max_items=${itemsOf(iteration)}`.padEnd(64)),
   };
-  const ways = [bare, ...(put === undefined ? [] : [put]), direct, sdk, effective];
-  for (const way of ways) await run(way, warmUps);
+  const methods = [bare, ...(put === undefined ? [] : [put]), direct, sdk, effective];
+  for (const method of methods) await run(method, warmUps);
   for (let round = 1; round <= options.runs && (round === 1 || budget.fits(runMs)); round++) {
-    for (const way of round % 2 === 0 ? [...ways].reverse() : ways) {
-      way.runs.push(await run(way, options.changes));
+    for (const method of round % 2 === 0 ? [...methods].reverse() : methods) {
+      method.runs.push(await run(method, options.changes));
     }
-    const medians = ways.map((way) => `${way.name} ${rounded(median(way.runs.at(-1) ?? []))} ms`);
-    say(`run ${round}: medians ${medians.join(", ")}`);
+    const medians = methods.map(
+      (method) => `${method.name} ${rounded(median(method.runs.at(-1) ?? []))} ms`,
+    );
+    log(`run ${round}: medians ${medians.join(", ")}`);
   }
   leader.close();
   return resultOf({ bare, direct, sdk, effective, put }, options.changes);
 }
 
 /** Makes changes sequentially, and returns the latency of each in milliseconds. */
-async function run(way: Way, changes: number): Promise<number[]> {
+async function run(method: Method, changes: number): Promise<number[]> {
   const times: number[] = [];
-  for (let turn = 0; turn < changes; turn++) {
+  for (let iteration = 0; iteration < changes; iteration++) {
     const startedAt = performance.now();
-    await way.change(turn);
+    await method.change(iteration);
     times.push(performance.now() - startedAt);
   }
   return times;
 }
 
 function resultOf(
-  ways: { bare: Way; direct: Way; sdk: Way; effective: Way; put: Way | undefined },
+  methods: {
+    bare: Method;
+    direct: Method;
+    sdk: Method;
+    effective: Method;
+    put: Method | undefined;
+  },
   changesPerRun: number,
 ): CommitResult {
-  const { put } = ways;
-  const etcdPut = put === undefined ? { skipped: "etcd is not installed" } : figuresOf(put);
-  const judged = (way: Way, targetRatio: number): CommitFigures & Verdict => {
-    const figures = figuresOf(way);
-    if ("skipped" in etcdPut) return { ...figures, ratio: null, targetRatio, met: null };
-    const ratio = rounded(figures.medianOfRunsMs / etcdPut.medianOfRunsMs);
-    return { ...figures, ratio, targetRatio, met: ratio <= targetRatio };
+  const { put } = methods;
+  const etcdPut = put === undefined ? { skipped: "etcd is not installed" } : statsOf(put);
+  const withVerdict = (method: Method, targetRatio: number): CommitStats & Verdict => {
+    const stats = statsOf(method);
+    if ("skipped" in etcdPut) return { ...stats, ratio: null, targetRatio, met: null };
+    const ratio = rounded(stats.medianOfRunsMs / etcdPut.medianOfRunsMs);
+    return { ...stats, ratio, targetRatio, met: ratio <= targetRatio };
   };
-  const bare = judged(ways.bare, targetRatios.bare);
+  const bare = withVerdict(methods.bare, targetRatios.bare);
   return {
-    runs: ways.bare.runs.length,
+    runs: methods.bare.runs.length,
     changesPerRun,
     bare,
-    change: judged(ways.direct, targetRatios.change),
-    sdkChange: judged(ways.sdk, targetRatios.change),
-    effective: judged(ways.effective, targetRatios.change),
+    change: withVerdict(methods.direct, targetRatios.change),
+    sdkChange: withVerdict(methods.sdk, targetRatios.change),
+    effective: withVerdict(methods.effective, targetRatios.change),
     etcdPut,
     met: bare.met,
   };
 }
 
-function figuresOf(way: Way): CommitFigures {
-  const medianOfRunsMs = rounded(median(way.runs.map(median)));
-  return { ...summarize(way.runs.flat()), medianOfRunsMs };
+function statsOf(method: Method): CommitStats {
+  const medianOfRunsMs = rounded(median(method.runs.map(median)));
+  return { ...summarize(method.runs.flat()), medianOfRunsMs };
 }
 
-function itemsOf(turn: number): number {
-  return 1000 + (turn % 2);
+function itemsOf(iteration: number): number {
+  return 1000 + (iteration % 2);
 }
 
 type Identity = { readonly requestId: string; readonly basisIndex: number };
@@ -155,18 +170,18 @@ class LeaderClient {
   }
 
   static async of(cluster: BenchCluster): Promise<LeaderClient> {
-    const { leader, appliedIndex } = await cluster.untilWhole();
+    const { leader, appliedIndex } = await cluster.untilHealthy();
     return new LeaderClient(cluster.program(leader ?? "").address, appliedIndex);
   }
 
-  async setNamespace(turn: number): Promise<void> {
-    const request = { name: namespace, config: { max_items: String(itemsOf(turn)) } };
+  async setNamespace(iteration: number): Promise<void> {
+    const request = { name: namespace, config: { max_items: String(itemsOf(iteration)) } };
     const { index } = await this.#call(adminServiceDefinition.setNamespace, request);
     this.#basisIndex = index;
   }
 
   /** Deletes something that does not exist: logged, synced by a quorum, applied, and refused. */
-  async commitNothing(): Promise<void> {
+  async commitNoOp(): Promise<void> {
     const request = { name: `${namespace}-none` };
     try {
       await this.#call(adminServiceDefinition.deleteNamespace, request);

@@ -7,7 +7,7 @@ import type { cache } from "../../../src/gen/messages.js";
 import { topologyServiceDefinition } from "../../../src/gen/services.js";
 import { type CacheClient, connect } from "../../../src/sdk/index.js";
 import type { BenchCluster } from "../../support/cluster.js";
-import { say, type TimeBudget } from "../../support/command-line.js";
+import { log, type TimeBudget } from "../../support/command-line.js";
 import { rounded, type Summary, summarize } from "../../support/samples.js";
 
 /** Propagation times of shard map changes. */
@@ -36,7 +36,7 @@ const seenMsMax = 10_000;
 class Observer {
   readonly #seen: { readonly version: number; readonly at: number }[] = [];
 
-  note(version: number): void {
+  record(version: number): void {
     const last = this.#seen.at(-1)?.version ?? 0;
     if (version > last) this.#seen.push({ version, at: performance.now() });
   }
@@ -46,12 +46,12 @@ class Observer {
   }
 
   /** When this or a later version arrived, or undefined if none has. */
-  whenAt(version: number): number | undefined {
+  receivedAt(version: number): number | undefined {
     return this.#seen.find((one) => one.version >= version)?.at;
   }
 
   /** Whether it was notified of exactly this version. */
-  knows(version: number): boolean {
+  hasReceived(version: number): boolean {
     return this.#seen.some((one) => one.version === version);
   }
 }
@@ -64,30 +64,30 @@ export async function measureMapChanges(
 ): Promise<MapChangeResult> {
   await using watchers = await Watchers.open(cluster);
   const { nodes, clients } = watchers;
-  const everybody = [...nodes, ...clients];
+  const observers = [...nodes, ...clients];
   const shards = (await cluster.client.admin.shards()).map(({ record }) => record);
   const spread: number[] = [];
   const sinceRequest: number[] = [];
   let changes = 0;
   while (changes < changesMax && (changes === 0 || budget.fits(1000))) {
     const shard = Number(shards[changes % shards.length]?.id);
-    const before = Math.max(...everybody.map((one) => one.version));
+    const before = Math.max(...observers.map((one) => one.version));
     const requestedAt = performance.now();
     await cluster.client.admin.failover({ shard });
     const version = await untilHandedOver(watchers.map, shard, before);
-    await untilAll(everybody, version);
-    sinceRequest.push(lastAt(everybody, version) - requestedAt);
+    await untilAll(observers, version);
+    sinceRequest.push(lastAt(observers, version) - requestedAt);
     await delay(pauseMs);
-    const newest = Math.max(...everybody.map((one) => one.version));
-    await untilAll(everybody, newest);
+    const newest = Math.max(...observers.map((one) => one.version));
+    await untilAll(observers, newest);
     for (let each = before + 1; each <= newest; each++) {
-      if (!nodes.some((node) => node.knows(each))) continue;
-      spread.push(lastAt(everybody, each) - firstAt(nodes, each));
+      if (!nodes.some((node) => node.hasReceived(each))) continue;
+      spread.push(lastAt(observers, each) - firstAt(nodes, each));
     }
     changes++;
   }
   const result = summarize(spread);
-  say(`map changes: ${spread.length} versions in ${changes} hand-overs, p99 ${result.p99Ms} ms`);
+  log(`map changes: ${spread.length} versions in ${changes} hand-overs, p99 ${result.p99Ms} ms`);
   return {
     clients: clients.length,
     nodes: nodes.length,
@@ -100,11 +100,11 @@ export async function measureMapChanges(
 }
 
 function firstAt(observers: readonly Observer[], version: number): number {
-  return Math.min(...observers.map((one) => one.whenAt(version) ?? Number.POSITIVE_INFINITY));
+  return Math.min(...observers.map((one) => one.receivedAt(version) ?? Number.POSITIVE_INFINITY));
 }
 
 function lastAt(observers: readonly Observer[], version: number): number {
-  return Math.max(...observers.map((one) => one.whenAt(version) ?? Number.POSITIVE_INFINITY));
+  return Math.max(...observers.map((one) => one.receivedAt(version) ?? Number.POSITIVE_INFINITY));
 }
 
 /** Waits for the map version in which the shard has its next epoch. */
@@ -150,12 +150,12 @@ class Watchers implements AsyncDisposable {
     const { addresses } = cluster;
     const open = await Promise.all(
       Array.from({ length: clientCount }, (_, at) => {
-        const turn = at % addresses.length;
-        return connect({ endpoints: [...addresses.slice(turn), ...addresses.slice(0, turn)] });
+        const offset = at % addresses.length;
+        return connect({ endpoints: [...addresses.slice(offset), ...addresses.slice(0, offset)] });
       }),
     );
     const watchers = new Watchers(addresses, open);
-    const { mapVersion } = await cluster.untilWhole();
+    const { mapVersion } = await cluster.untilHealthy();
     await untilAll([...watchers.nodes, ...watchers.clients], mapVersion);
     return watchers;
   }
@@ -165,8 +165,8 @@ class Watchers implements AsyncDisposable {
     const { path, requestSerialize, responseDeserialize } = topologyServiceDefinition.watchTopology;
     const stream = channel.makeServerStreamRequest(path, requestSerialize, responseDeserialize, {});
     stream.on("data", (message: cache.v1.WatchTopologyResponse) => {
-      observer.note(message.mapVersion);
-      if (first) noteEpochs(this.map, message);
+      observer.record(message.mapVersion);
+      if (first) recordEpochs(this.map, message);
     });
     stream.on("error", () => undefined);
     this.#streams.push(stream);
@@ -182,12 +182,12 @@ class Watchers implements AsyncDisposable {
 
 function observerOf(client: CacheClient): Observer {
   const observer = new Observer();
-  observer.note(client.map.mapVersion);
-  client.on("topology", ({ map }) => observer.note(map.mapVersion));
+  observer.record(client.map.mapVersion);
+  client.on("topology", ({ map }) => observer.record(map.mapVersion));
   return observer;
 }
 
-function noteEpochs(watch: MapWatch, message: cache.v1.WatchTopologyResponse): void {
+function recordEpochs(watch: MapWatch, message: cache.v1.WatchTopologyResponse): void {
   for (const shard of message.shards) {
     const id = shard.id ?? 0;
     const epoch = shard.epoch ?? 0;

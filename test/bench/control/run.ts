@@ -6,12 +6,12 @@ import { BenchCluster } from "../../support/cluster.js";
 import {
   type BenchOptions,
   type BenchResult,
+  log,
   runBench,
-  say,
   type TimeBudget,
 } from "../../support/command-line.js";
 import { holdfastVersion } from "../../support/machine.js";
-import { type CommitFigures, type CommitResult, measureCommits } from "./commit.js";
+import { type CommitResult, type CommitStats, measureCommits } from "./commit.js";
 import { etcdVersion } from "./etcd-peer.js";
 import { type MapChangeResult, measureMapChanges } from "./map-change.js";
 
@@ -23,7 +23,7 @@ const etcdPortOffset = 150;
 async function bench(options: BenchOptions, budget: TimeBudget): Promise<BenchResult> {
   const { runs, changes, handOvers } = options.quick ? quick : full;
   const wants = (part: string) => options.only === undefined || options.only.has(part);
-  say("starting 3 nodes");
+  log("starting 3 nodes");
   await using cluster = await BenchCluster.start({ nodes: 3, basePort: options.basePort });
   const etcdPort = options.basePort + etcdPortOffset;
   const mapChange = wants("map") ? await measureMapChanges(cluster, handOvers, budget) : undefined;
@@ -45,10 +45,10 @@ const right = (head: string) => ({ head, align: "right" as const });
 function commitLines(result: CommitResult): string[] {
   const { runs, changesPerRun, bare, change, sdkChange, effective, etcdPut } = result;
   const heads = ["MEDIAN MS", "P99 MS", "MAX MS", "RATIO", "TARGET"];
-  const times = ({ medianOfRunsMs, p99Ms, maxMs }: CommitFigures) => [medianOfRunsMs, p99Ms, maxMs];
+  const times = ({ medianOfRunsMs, p99Ms, maxMs }: CommitStats) => [medianOfRunsMs, p99Ms, maxMs];
   const row = (name: string, figures: typeof bare) => {
     const { ratio, targetRatio, met } = figures;
-    return [name, ...times(figures), ratio ?? "", targetRatio, met === null ? "" : arg(met)];
+    return [name, ...times(figures), ratio ?? "", targetRatio, met === null ? "" : yesOrNo(met)];
   };
   const peer =
     "skipped" in etcdPut
@@ -79,14 +79,14 @@ function mapChangeLines(result: MapChangeResult): string[] {
     table(
       [{ head: "FROM" }, ...heads.map(right), { head: "MET" }],
       [
-        ["applied at the first node", ...cells(spread), `p99 ${result.targetP99Ms}`, arg(met)],
+        ["applied at the first node", ...cells(spread), `p99 ${result.targetP99Ms}`, yesOrNo(met)],
         ["request of the hand-over", ...cells(sinceRequest), "", ""],
       ],
     ),
   ];
 }
 
-function arg(met: boolean): string {
+function yesOrNo(met: boolean): string {
   return met ? "yes" : "NO";
 }
 

@@ -21,7 +21,7 @@ type Kind = {
   readonly set: string;
   /** The command that counts items, and how to parse its reply. */
   readonly count: string;
-  readonly counted: RegExp;
+  readonly countPattern: RegExp;
 };
 
 const keyPart = "?".repeat(keyLength);
@@ -35,7 +35,7 @@ const kinds = {
     start: (port) => RedisProcess.start({ port }),
     set: `*5\r\n$3\r\nSET\r\n$16\r\n${keyPart}\r\n$64\r\n${value}\r\n$2\r\nEX\r\n$5\r\n86400\r\n`,
     count: "DBSIZE\r\n",
-    counted: /:(\d+)\r\n$/,
+    countPattern: /:(\d+)\r\n$/,
   },
   memcached: {
     program: "memcached",
@@ -43,7 +43,7 @@ const kinds = {
     start: startMemcached,
     set: `set ${keyPart} 0 86400 64 noreply\r\n${value}\r\n`,
     count: "stats\r\n",
-    counted: /STAT curr_items (\d+)\r\n(?:.*\r\n)*END\r\n$/,
+    countPattern: /STAT curr_items (\d+)\r\n(?:.*\r\n)*END\r\n$/,
   },
 } as const satisfies Record<string, Kind>;
 
@@ -67,7 +67,7 @@ export type PeerName = keyof typeof kinds;
 /** Set commands per socket write. */
 const batchMax = 1000;
 const startMsMax = 10_000;
-const answerMsMax = 60_000;
+const replyMsMax = 60_000;
 
 /** The server's version, or undefined when it is not installed. */
 export function peerVersion(name: PeerName): string | undefined {
@@ -82,14 +82,14 @@ export class CachePeer implements AsyncDisposable {
   readonly #socket: Socket;
   #filled = 0;
   /** The most recently received output. */
-  #answer = "";
+  #output = "";
 
   private constructor(kind: Kind, server: Server, socket: Socket) {
     this.#kind = kind;
     this.#server = server;
     this.#socket = socket;
     socket.on("data", (bytes) => {
-      this.#answer = (this.#answer + bytes.toString("latin1")).slice(-8192);
+      this.#output = (this.#output + bytes.toString("latin1")).slice(-8192);
     });
   }
 
@@ -119,7 +119,7 @@ export class CachePeer implements AsyncDisposable {
 
   /** Sets items until the given count is reached, and resolves once they are counted. */
   async fill(items: number): Promise<void> {
-    const { set, count, counted } = this.#kind;
+    const { set, count, countPattern } = this.#kind;
     const index = set.indexOf(keyPart);
     const batch = Buffer.from(set.repeat(batchMax), "latin1");
     while (this.#filled < items) {
@@ -131,11 +131,11 @@ export class CachePeer implements AsyncDisposable {
       await this.#send(batch.subarray(0, size * set.length));
     }
     await this.#send(Buffer.from(count));
-    const deadline = performance.now() + answerMsMax;
+    const deadline = performance.now() + replyMsMax;
     for (;;) {
-      const present = this.#answer.match(counted)?.[1];
+      const present = this.#output.match(countPattern)?.[1];
       if (present !== undefined) {
-        this.#answer = "";
+        this.#output = "";
         if (Number(present) === items) return;
         throw new Error(`${this.#kind.program} holds ${present} of ${items} items`);
       }

@@ -1,7 +1,7 @@
 // An open-loop load as a server's event loop sees it: requests arrive at a steady rate and are
 // handled in batches, with timers in between.
 
-import { Lateness, type Pause } from "./lateness.js";
+import { LoopDelay, type Pause } from "./lateness.js";
 
 /** The parameters of a run. */
 export type Load = {
@@ -30,7 +30,7 @@ const queueMs = 200;
 /** Runs a load for its full duration. */
 export function runLoad(load: Load): Promise<LoadResult> {
   const begin = performance.now();
-  const lateness = new Lateness(begin);
+  const loopDelay = new LoopDelay(begin);
   const queueMax = (load.perSecond * queueMs) / 1000;
   let ticked = begin;
   let tickMsMax = 0;
@@ -39,9 +39,9 @@ export function runLoad(load: Load): Promise<LoadResult> {
   return new Promise((resolve, reject) => {
     const turn = () => {
       const now = performance.now();
-      lateness.serve(now);
+      loopDelay.serve(now);
       if (now - begin >= load.ms) {
-        resolve({ pause: lateness.pause(), served, tickMsMax });
+        resolve({ pause: loopDelay.pause(), served, tickMsMax });
         return;
       }
       const arrived = Math.floor(((now - begin) * load.perSecond) / 1000);

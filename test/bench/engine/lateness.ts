@@ -17,7 +17,7 @@ const spacingMs = 1;
  * Assumes that one event arrives every millisecond, and records how long each waits for the next
  * event loop iteration. A 50 ms pause therefore yields 50 samples, not one.
  */
-export class Lateness {
+export class LoopDelay {
   readonly #samples: number[] = [];
   #next: number;
 

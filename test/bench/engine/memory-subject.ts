@@ -10,14 +10,14 @@ const ttlMs = 24 * 3_600_000;
 /** Far above the size of the data, so that nothing is evicted. */
 const budgetBytes = 8 * 2 ** 30;
 
-type Holder = {
+type Store = {
   readonly put: (n: number) => void;
   readonly size: () => number;
 };
 
 /** The commands of the store `kind`: `baseline`, then `fill` up to a number of items. */
 export function memorySubject(kind: string, itemsMax: number): SubjectApi {
-  let holder: Holder | undefined;
+  let store: Store | undefined;
   let filled = 0;
   return {
     baseline: async () => {
@@ -25,16 +25,16 @@ export function memorySubject(kind: string, itemsMax: number): SubjectApi {
       return await residentBytes();
     },
     fill: async (items) => {
-      holder ??= holderOf(kind, itemsMax);
-      for (; filled < items; filled++) holder.put(filled);
-      const size = holder.size();
+      store ??= createStore(kind, itemsMax);
+      for (; filled < items; filled++) store.put(filled);
+      const size = store.size();
       if (size !== items) throw new Error(`${kind} holds ${size} of ${items} items`);
       return await residentBytes();
     },
   };
 }
 
-function holderOf(kind: string, itemsMax: number): Holder {
+function createStore(kind: string, itemsMax: number): Store {
   switch (kind) {
     case "holdfast": {
       const node = new ShardedEngine(budgetBytes);
@@ -61,7 +61,7 @@ function holderOf(kind: string, itemsMax: number): Holder {
 }
 
 /** How many objects the warm-up retains at a time, and how many it allocates. */
-const warmLiving = 20_000;
+const warmRetained = 20_000;
 const warmObjects = 4_000_000;
 
 /**
@@ -69,9 +69,9 @@ const warmObjects = 4_000_000;
  * objects that survive a collection make it grow.
  */
 function warmUp(): void {
-  const living: unknown[] = new Array(warmLiving).fill(undefined);
-  for (let n = 0; n < warmObjects; n++) living[n % warmLiving] = [keyText(n), valueFor(n)];
-  if (living.includes(undefined)) throw new Error("nothing was made");
+  const retained: unknown[] = new Array(warmRetained).fill(undefined);
+  for (let n = 0; n < warmObjects; n++) retained[n % warmRetained] = [keyText(n), valueFor(n)];
+  if (retained.includes(undefined)) throw new Error("nothing was made");
 }
 
 async function residentBytes(): Promise<number> {

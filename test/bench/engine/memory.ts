@@ -2,12 +2,12 @@
 // an index that doubles is also measured at its worst load factor.
 
 import { setTimeout as delay } from "node:timers/promises";
-import { say } from "../../support/command-line.js";
+import { log } from "../../support/command-line.js";
 import { CachePeer, type PeerName, peerVersion } from "./cache-peers.js";
 import { startSubject } from "./subject.js";
 
 /** One implementation's results. */
-export type MemoryFigures = {
+export type MemoryStats = {
   /** The maximum over all item counts. */
   readonly bytesPerItem: number;
   /** The item count at which it was measured. */
@@ -18,11 +18,11 @@ export type MemoryFigures = {
 /** Implementations by their names in the report; undefined if not installed. */
 export type MemoryResult = {
   readonly items: number;
-  readonly holdfast: MemoryFigures;
-  readonly redis: MemoryFigures | undefined;
-  readonly memcached: MemoryFigures | undefined;
-  readonly map: MemoryFigures;
-  readonly lruCache: MemoryFigures;
+  readonly holdfast: MemoryStats;
+  readonly redis: MemoryStats | undefined;
+  readonly memcached: MemoryStats | undefined;
+  readonly map: MemoryStats;
+  readonly lruCache: MemoryStats;
 };
 
 /** The number of item counts measured per doubling. */
@@ -46,22 +46,22 @@ export async function measureMemory(items: number, basePort: number): Promise<Me
   };
 }
 
-async function measureSubject(kind: string, counts: readonly number[]): Promise<MemoryFigures> {
-  say(`memory: ${kind}`);
+async function measureSubject(kind: string, counts: readonly number[]): Promise<MemoryStats> {
+  log(`memory: ${kind}`);
   await using subject = await startSubject("memory", kind, String(counts.at(-1)));
   const baseline = await subject.call("baseline", 0);
   const resident: number[] = [];
   for (const count of counts) resident.push(await subject.call("fill", count));
-  return figuresOf(counts, resident, baseline);
+  return statsOf(counts, resident, baseline);
 }
 
 async function measurePeer(
   name: PeerName,
   counts: readonly number[],
   basePort: number,
-): Promise<MemoryFigures | undefined> {
+): Promise<MemoryStats | undefined> {
   if (peerVersion(name) === undefined) return undefined;
-  say(`memory: ${name}`);
+  log(`memory: ${name}`);
   await using peer = await CachePeer.start(name, basePort);
   await delay(settleMs);
   const baseline = peer.residentBytes();
@@ -71,14 +71,14 @@ async function measurePeer(
     await delay(settleMs);
     resident.push(peer.residentBytes());
   }
-  return figuresOf(counts, resident, baseline);
+  return statsOf(counts, resident, baseline);
 }
 
-function figuresOf(
+function statsOf(
   counts: readonly number[],
   resident: readonly number[],
   baseline: number,
-): MemoryFigures {
+): MemoryStats {
   const byCount = counts.map((items, at) => ({
     items,
     bytesPerItem: Math.round((10 * ((resident[at] ?? Number.NaN) - baseline)) / items) / 10,

@@ -53,11 +53,11 @@ export type SwitchResult = LoadResult & {
   readonly appliedMs: number;
 };
 
-const nothing = () => undefined;
+const noop = () => undefined;
 
 /** An idle process that only monitors its event loop. */
 export function idleSubject(): SubjectApi {
-  return { run: (ms) => runLoad({ ms, perSecond: 0, request: nothing, tick: nothing }) };
+  return { run: (ms) => runLoad({ ms, perSecond: 0, request: noop, tick: noop }) };
 }
 
 /** A node that is as full as its budget allows. */
@@ -218,7 +218,7 @@ export function surgeSubject(items: number): SubjectApi {
         const isFreed = node.engine.bytesUsed() <= persistentBytes;
         if (reclaimedMs === null && isFreed) reclaimedMs = performance.now() - begin;
       };
-      const result = await runLoad({ ms, perSecond: 0, request: nothing, tick });
+      const result = await runLoad({ ms, perSecond: 0, request: noop, tick });
       return { ...result, items, reclaimedMs };
     },
     switchPolicy: async (ms): Promise<SwitchResult> => {
@@ -232,7 +232,7 @@ export function surgeSubject(items: number): SubjectApi {
         }
         timed(started)(now);
       };
-      const result = await runLoad({ ms, perSecond: 0, request: nothing, tick });
+      const result = await runLoad({ ms, perSecond: 0, request: noop, tick });
       return { ...result, items: before, lost: before - node.items(), appliedMs };
     },
   };

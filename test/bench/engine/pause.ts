@@ -1,7 +1,7 @@
 // A node's event loop pauses, compared with a concurrent idle process that shows the machine's own
 // noise.
 
-import { say, type TimeBudget } from "../../support/command-line.js";
+import { log, type TimeBudget } from "../../support/command-line.js";
 import { median, rounded } from "../../support/samples.js";
 import type { LoadResult } from "./event-loop.js";
 import type { Pause } from "./lateness.js";
@@ -9,7 +9,7 @@ import type { MixedResult, SurgeResult, SwitchResult } from "./pause-subject.js"
 import { startSubject } from "./subject.js";
 
 /** The result of a one-time operation, and the idle process's pauses during it. */
-type Beside<Result> = Result & { readonly controlPause: Pause };
+type WithControl<Result> = Result & { readonly controlPause: Pause };
 
 export type PauseResult = {
   readonly runs: number;
@@ -20,9 +20,9 @@ export type PauseResult = {
   readonly mixed: readonly MixedResult[];
 };
 
-export type SurgeFigures = {
-  readonly expiry: Beside<SurgeResult>;
-  readonly policySwitch: Beside<SwitchResult>;
+export type SurgeStats = {
+  readonly expiry: WithControl<SurgeResult>;
+  readonly policySwitch: WithControl<SwitchResult>;
 };
 
 export type PauseOptions = {
@@ -42,12 +42,12 @@ export async function measurePauses(
   const { items, runs, runMs } = options;
   await using control = await startSubject<LoadResult>("idle");
   await using node = await startSubject<MixedResult>("pause", "", String(items));
-  say(`pauses: filling the budget with ${items} items`);
+  log(`pauses: filling the budget with ${items} items`);
   await node.call("fill", 0);
   const mixed: MixedResult[] = [];
   const idle: LoadResult[] = [];
   for (let run = 1; run <= runs && (run === 1 || budget.fits(runMs)); run++) {
-    say(`pauses: run ${run} of ${runs}`);
+    log(`pauses: run ${run} of ${runs}`);
     const [busy, rest] = await Promise.all([node.call("run", runMs), control.call("run", runMs)]);
     mixed.push(busy);
     idle.push(rest);
@@ -62,21 +62,21 @@ export async function measurePauses(
 }
 
 /** Measures the simultaneous expiry of `items` items, and a policy change at that size. */
-export async function measureSurge(items: number): Promise<SurgeFigures> {
+export async function measureSurge(items: number): Promise<SurgeStats> {
   await using control = await startSubject<LoadResult>("idle");
   await using node = await startSubject<unknown>("surge", "", String(items));
-  const beside = async <Result>(name: string, ms: number): Promise<Beside<Result>> => {
+  const withControl = async <Result>(name: string, ms: number): Promise<WithControl<Result>> => {
     const [result, idle] = await Promise.all([
       node.call(name, ms) as Promise<Result>,
       control.call("run", ms),
     ]);
     return { ...result, controlPause: idle.pause };
   };
-  say(`pauses: ${items} items expire at one moment`);
+  log(`pauses: ${items} items expire at one moment`);
   await node.call("fill", 0);
-  const expiry = await beside<SurgeResult>("expire", surgeMs);
-  say(`pauses: another policy for ${items} items`);
-  const policySwitch = await beside<SwitchResult>("switchPolicy", switchMs);
+  const expiry = await withControl<SurgeResult>("expire", surgeMs);
+  log(`pauses: another policy for ${items} items`);
+  const policySwitch = await withControl<SwitchResult>("switchPolicy", switchMs);
   return { expiry, policySwitch };
 }
 

@@ -3,8 +3,8 @@
 import { type Column, table } from "../../../cli/output/table.js";
 import { rounded } from "../../support/samples.js";
 import type { Pause } from "./lateness.js";
-import type { MemoryFigures, MemoryResult } from "./memory.js";
-import type { PauseResult, SurgeFigures } from "./pause.js";
+import type { MemoryResult, MemoryStats } from "./memory.js";
+import type { PauseResult, SurgeStats } from "./pause.js";
 import type { Rates, SpeedResult } from "./speed.js";
 
 /** The project's own targets. */
@@ -17,7 +17,7 @@ const targets = {
   p999OfControl: 1.5,
   /** The limit on the longest pause: absolute, or as a margin over the control's. */
   maxMs: 30,
-  maxAboveControlMs: 30,
+  marginMs: 30,
   reclaimedMs: 5000,
   surgePauseMs: 10,
   /** For every 100,000 items. */
@@ -25,17 +25,17 @@ const targets = {
 } as const;
 
 const right = (head: string): Column => ({ head, align: "right" });
-const arg = (met: boolean) => (met ? "yes" : "NO");
+const yesOrNo = (met: boolean) => (met ? "yes" : "NO");
 
 /** Formats the memory use of every implementation. */
 export function memoryText(result: MemoryResult): string[] {
   const { holdfast, redis, memcached, map, lruCache } = result;
-  const row = (name: string, figures: MemoryFigures | undefined, target = "", met = "") => {
+  const row = (name: string, figures: MemoryStats | undefined, target = "", met = "") => {
     if (figures === undefined) return [name, "not installed: skipped", "", "", target, met];
     const least = Math.min(...figures.byCount.map((one) => one.bytesPerItem));
     return [name, figures.bytesPerItem, figures.atItems, least, target, met];
   };
-  const met = arg(holdfast.bytesPerItem <= targets.bytesPerItem);
+  const met = yesOrNo(holdfast.bytesPerItem <= targets.bytesPerItem);
   return [
     "Resident bytes for an item of 16 B key, 64 B value and TTL, at the worst of several counts",
     table(
@@ -72,7 +72,7 @@ export function speedText({ items, runs, gets, sets }: SpeedResult): string[] {
         row("lru-cache, keys as bytes, values copied", "lruCacheFromBytes"),
       ],
     ),
-    `Target: ${targets.getsOfMap} × Map's gets. Met: ${arg(isMet)}`,
+    `Target: ${targets.getsOfMap} × Map's gets. Met: ${yesOrNo(isMet)}`,
     "",
   ];
 }
@@ -93,7 +93,7 @@ export function pauseText(result: PauseResult): string[] {
   const rate = (of: (run: (typeof mixed)[number]) => number) => Math.round(sum(of) / seconds);
   const isMet =
     pause.p999 <= Math.max(targets.p999Ms, targets.p999OfControl * controlPause.p999) &&
-    pause.max <= Math.max(targets.maxMs, controlPause.max + targets.maxAboveControlMs);
+    pause.max <= Math.max(targets.maxMs, controlPause.max + targets.marginMs);
   return [
     `Pauses of the event loop, ${last?.items} items: medians of ${runs} runs of ${runMs / 1000} s`,
     table(
@@ -104,7 +104,7 @@ export function pauseText(result: PauseResult): string[] {
       ],
     ),
     `Target: p99.9 ${targets.p999Ms} ms or ${targets.p999OfControl} × control, ` +
-      `max ${targets.maxMs} ms or control + ${targets.maxAboveControlMs} ms. Met: ${arg(isMet)}`,
+      `max ${targets.maxMs} ms or control + ${targets.marginMs} ms. Met: ${yesOrNo(isMet)}`,
     `A second: ${rate((run) => run.served)} requests, ${rate((run) => run.evictions)} evictions, ` +
       `${rate((run) => run.expirations)} expirations. Over budget: ` +
       `${sum((run) => run.overBudget)} times. ` +
@@ -114,11 +114,11 @@ export function pauseText(result: PauseResult): string[] {
 }
 
 /** Formats the results of mass expiry and of a policy change. */
-export function surgeText({ expiry, policySwitch }: SurgeFigures): string[] {
+export function surgeText({ expiry, policySwitch }: SurgeStats): string[] {
   const { items, reclaimedMs } = expiry;
   const reclaimed = reclaimedMs === null ? "not all" : `${Math.round(reclaimedMs)} ms`;
   const isMet = (ms: number, pause: Pause, control: Pause) =>
-    arg(pause.max <= Math.max(ms, control.max + ms));
+    yesOrNo(pause.max <= Math.max(ms, control.max + ms));
   const switchTarget = (targets.switchPauseMs * policySwitch.items) / 100_000;
   return [
     "What happens at once, in the same node",
@@ -130,7 +130,7 @@ export function surgeText({ expiry, policySwitch }: SurgeFigures): string[] {
           ...pauseCells(expiry.pause),
           `max ${targets.surgePauseMs}, ${targets.reclaimedMs} ms`,
           (reclaimedMs ?? Number.POSITIVE_INFINITY) > targets.reclaimedMs
-            ? arg(false)
+            ? yesOrNo(false)
             : isMet(targets.surgePauseMs, expiry.pause, expiry.controlPause),
         ],
         ["control, no work", ...pauseCells(expiry.controlPause), "", ""],

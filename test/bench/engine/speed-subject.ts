@@ -22,11 +22,11 @@ export function speedSubject(kind: string, items: number): SubjectApi {
       return holdfast(items, random);
     case "map": {
       const map = new Map<string, Buffer>();
-      return textual(items, random, map, (key, value) => map.set(key, value));
+      return stringKeyed(items, random, map, (key, value) => map.set(key, value));
     }
     case "lru-cache": {
       const cache = new LRUCache<string, Buffer>({ max: items, ttl: ttlMs });
-      return textual(items, random, cache, (key, value) => cache.set(key, value));
+      return stringKeyed(items, random, cache, (key, value) => cache.set(key, value));
     }
     default:
       throw new Error(`no holder is called ${kind}`);
@@ -51,13 +51,13 @@ function holdfast(items: number, random: Random): SubjectApi {
     value.fill(n & 0xff);
     node.mutate(shardOf(key), setRequest(key, value, ttlMs));
   }
-  const args = new Uint32Array(key.buffer);
+  const keyWords = new Uint32Array(key.buffer);
   /** Copies the key of a request, as a decoder does. */
-  const take = (log: Uint32Array, at: number) => {
-    args[0] = log[4 * at] as number;
-    args[1] = log[4 * at + 1] as number;
-    args[2] = log[4 * at + 2] as number;
-    args[3] = log[4 * at + 3] as number;
+  const copyKey = (log: Uint32Array, at: number) => {
+    keyWords[0] = log[4 * at] as number;
+    keyWords[1] = log[4 * at + 1] as number;
+    keyWords[2] = log[4 * at + 2] as number;
+    keyWords[3] = log[4 * at + 3] as number;
   };
   /** Precomputes each request's shard, since a node routes it before the engine sees it. */
   const shardsOf = (log: Buffer) =>
@@ -70,9 +70,9 @@ function holdfast(items: number, random: Random): SubjectApi {
       const shards = shardsOf(bytes);
       const log = new Uint32Array(bytes.buffer);
       let sum = 0;
-      const begin = processorMs();
+      const begin = cpuMs();
       for (let at = 0; at < count; at++) {
-        take(log, at);
+        copyKey(log, at);
         if (!node.read(shards[at] as number, key)) throw new Error("a key is missing");
         sum += node.out.bytes[node.out.start] as number;
       }
@@ -82,9 +82,9 @@ function holdfast(items: number, random: Random): SubjectApi {
       const bytes = keyLog(count, items, random);
       const shards = shardsOf(bytes);
       const log = new Uint32Array(bytes.buffer);
-      const begin = processorMs();
+      const begin = cpuMs();
       for (let at = 0; at < count; at++) {
-        take(log, at);
+        copyKey(log, at);
         value[0] = at;
         node.set(shards[at] as number, key, value, ttlMs);
       }
@@ -93,50 +93,50 @@ function holdfast(items: number, random: Random): SubjectApi {
   };
 }
 
-type Textual = { readonly get: (key: string) => Buffer | undefined };
+type StringKeyed = { readonly get: (key: string) => Buffer | undefined };
 
-function textual(
+function stringKeyed(
   items: number,
   random: Random,
-  holder: Textual,
+  store: StringKeyed,
   put: (key: string, value: Buffer) => void,
 ): SubjectApi {
   // The strings that the store holds: their hashes are cached, and they compare by identity.
   const keys = Array.from({ length: items }, (_, n) => keyText(n));
   for (let n = 0; n < items; n++) put(keys[n] as string, valueFor(n));
-  const asked = (count: number) =>
+  const randomKeys = (count: number) =>
     Array.from({ length: count }, () => keys[random.between(0, items - 1)] as string);
   const ready = Array.from({ length: 1000 }, (_, n) => valueFor(n));
   return {
     gets: (count) => {
-      const requests = asked(count);
+      const requests = randomKeys(count);
       let sum = 0;
-      const begin = processorMs();
+      const begin = cpuMs();
       for (let at = 0; at < count; at++) {
-        sum += (holder.get(requests[at] as string) as Buffer)[0] as number;
+        sum += (store.get(requests[at] as string) as Buffer)[0] as number;
       }
       return perSecond(count, begin, sum);
     },
     getsFromBytes: (count) => {
       const log = keyLog(count, items, random);
       let sum = 0;
-      const begin = processorMs();
+      const begin = cpuMs();
       for (let at = 0; at < log.length; at += keyLength) {
-        sum += (holder.get(textAt(log, at)) as Buffer)[0] as number;
+        sum += (store.get(textAt(log, at)) as Buffer)[0] as number;
       }
       return perSecond(count, begin, sum);
     },
     sets: (count) => {
-      const requests = asked(count);
-      const begin = processorMs();
+      const requests = randomKeys(count);
+      const begin = cpuMs();
       for (let at = 0; at < count; at++) {
         put(requests[at] as string, ready[at % 1000] as Buffer);
       }
       return perSecond(count, begin, 1);
     },
     setsOfCopies: (count) => {
-      const requests = asked(count);
-      const begin = processorMs();
+      const requests = randomKeys(count);
+      const begin = cpuMs();
       for (let at = 0; at < count; at++) {
         put(requests[at] as string, Buffer.from(ready[at % 1000] as Buffer));
       }
@@ -146,7 +146,7 @@ function textual(
 }
 
 function perSecond(count: number, begin: number, sum: number): number {
-  const elapsedMs = processorMs() - begin;
+  const elapsedMs = cpuMs() - begin;
   if (sum === 0) throw new Error("no value was read");
   return (1000 * count) / elapsedMs;
 }
@@ -155,7 +155,7 @@ function perSecond(count: number, begin: number, sum: number): number {
  * This thread's CPU time in milliseconds, which other processes affect less than wall time. Falls
  * back to wall time if the kernel does not report it.
  */
-function processorMs(): number {
+function cpuMs(): number {
   try {
     return Number(readFileSync("/proc/self/schedstat", "latin1").split(" ")[0]) / 1e6;
   } catch {

@@ -1,7 +1,7 @@
 // Engine throughput compared with Map and lru-cache. Each holds the same items in its own process,
 // and they alternate so that machine noise affects all equally.
 
-import { say, type TimeBudget } from "../../support/command-line.js";
+import { log, type TimeBudget } from "../../support/command-line.js";
 import { median } from "../../support/samples.js";
 import { startSubject } from "./subject.js";
 
@@ -36,7 +36,7 @@ export async function measureSpeed(
   budget: TimeBudget,
 ): Promise<SpeedResult> {
   const { items, runs, requests } = options;
-  say(`speed: filling three holders with ${items} items`);
+  log(`speed: filling three holders with ${items} items`);
   await using holdfast = await startSubject("speed", "holdfast", String(items));
   await using map = await startSubject("speed", "map", String(items));
   await using lruCache = await startSubject("speed", "lru-cache", String(items));
@@ -53,7 +53,7 @@ export async function measureSpeed(
   let longestMs = 0;
   for (let run = 0; run <= runs && (run < 2 || budget.fits(longestMs)); run++) {
     const begin = performance.now();
-    say(`speed: run ${run} of ${runs}`);
+    log(`speed: run ${run} of ${runs}`);
     const got = await round("gets", "getsFromBytes");
     const set = await round("sets", "setsOfCopies");
     longestMs = Math.max(longestMs, performance.now() - begin);

@@ -2,9 +2,9 @@
 // kill or spare the Raft leader, and use the default or a shorter lease.
 
 import type { BenchCluster } from "../../support/cluster.js";
-import { say, type TimeBudget } from "../../support/command-line.js";
+import { log, type TimeBudget } from "../../support/command-line.js";
 import { rounded, type Summary, summarize } from "../../support/samples.js";
-import { bothVerdicts, emptyVerdict, errorCount, ShardLoad } from "../../support/shard-load.js";
+import { emptyVerdict, errorCount, mergeVerdicts, ShardLoad } from "../../support/shard-load.js";
 
 /** The result of a series of crashes; times from the kill to the first write of each shard. */
 export type CrashResult = Summary & {
@@ -42,16 +42,16 @@ export async function measureCrashes(
   while (rounds < options.rounds && (rounds === 0 || budget.fits(roundMs))) {
     const victim = await chooseVictim(cluster, options.victim);
     const load = await ShardLoad.start(cluster, {
-      shards: await cluster.shardsLedBy(victim),
+      shards: await cluster.primaryShardsOf(victim),
       writePauseMs,
     });
     const times = await crash(cluster, [victim], load);
     await restart(cluster, [victim]);
-    verdict = bothVerdicts(verdict, await load.stop());
+    verdict = mergeVerdicts(verdict, await load.stop());
     samples.push(...times);
     rounds++;
     const { p50Ms, maxMs } = summarize(times);
-    say(`${options.name} ${rounds}: ${times.length} shards of ${victim}, ${p50Ms} to ${maxMs} ms`);
+    log(`${options.name} ${rounds}: ${times.length} shards of ${victim}, ${p50Ms} to ${maxMs} ms`);
   }
   const summary = summarize(samples);
   const { targetP50Ms, targetP99Ms } = options;
@@ -88,16 +88,16 @@ export async function restart(cluster: BenchCluster, ids: readonly string[]): Pr
     await cluster.program(id).ended();
     cluster.program(id).start();
   }
-  await cluster.untilWhole();
+  await cluster.untilHealthy();
 }
 
 /** A node of the requested kind that has its share of primaries. */
 async function chooseVictim(cluster: BenchCluster, kind: CrashOptions["victim"]): Promise<string> {
-  const { nodes, leader, shards } = await cluster.untilWhole();
+  const { nodes, leader, shards } = await cluster.untilHealthy();
   const candidates = nodes
     .filter((node) => (node.id === leader) === (kind === "leader"))
     .sort((a, b) => b.primaries - a.primaries || b.backups - a.backups);
   const victim = candidates[0]?.id ?? "";
-  await cluster.letLead(victim, Math.floor(shards.total / nodes.length));
+  await cluster.assignPrimaries(victim, Math.floor(shards.total / nodes.length));
   return victim;
 }

@@ -3,7 +3,7 @@
 // cluster, since replicas rebuilt after a crash are no longer spread over the zones.
 
 import { BenchCluster } from "../../support/cluster.js";
-import { type BenchOptions, say, type TimeBudget } from "../../support/command-line.js";
+import { type BenchOptions, log, type TimeBudget } from "../../support/command-line.js";
 import { median, rounded } from "../../support/samples.js";
 import { ShardLoad } from "../../support/shard-load.js";
 import { crash } from "./crash.js";
@@ -44,7 +44,7 @@ export async function measureHalf(
       await measureCase(options, one);
     }
     rounds++;
-    say(`half ${rounds}: one node ${single.times.at(-1)} ms, zone ${half.times.at(-1)} ms`);
+    log(`half ${rounds}: one node ${single.times.at(-1)} ms, zone ${half.times.at(-1)} ms`);
   }
   const ms = rounded(median(half.times));
   const singleMs = rounded(median(single.times));
@@ -62,8 +62,8 @@ export async function measureHalf(
 }
 
 async function measureCase(options: BenchOptions, one: Case): Promise<void> {
-  await using cluster = await startLedFromFirstZone(options);
-  const led = await Promise.all(one.victims.map((victim) => cluster.shardsLedBy(victim)));
+  await using cluster = await startWithLeaderInZoneA(options);
+  const led = await Promise.all(one.victims.map((victim) => cluster.primaryShardsOf(victim)));
   const load = await ShardLoad.start(cluster, { shards: led.flat(), writePauseMs });
   one.times.push(Math.max(...(await crash(cluster, one.victims, load))));
   one.shards = load.writers.length;
@@ -74,11 +74,11 @@ async function measureCase(options: BenchOptions, one: Case): Promise<void> {
  * Leader election is random, so start clusters until the leader is in the surviving zone and every
  * node has shards.
  */
-async function startLedFromFirstZone(spec: BenchOptions): Promise<BenchCluster> {
+async function startWithLeaderInZoneA(spec: BenchOptions): Promise<BenchCluster> {
   const options = { nodes: zones.length, basePort: spec.basePort, zones };
   for (let attempt = 1; ; attempt++) {
     const cluster = await BenchCluster.start(options);
-    const { leader, nodes } = await cluster.untilWhole();
+    const { leader, nodes } = await cluster.untilHealthy();
     const fits = nodes.some((node) => node.id === leader && node.zone === zones[0]);
     // A node that started late on a busy machine has no primaries.
     if (fits && nodes.every((node) => node.primaries > 0)) return cluster;

@@ -3,7 +3,7 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 import type { BenchCluster } from "../../support/cluster.js";
-import { say, type TimeBudget } from "../../support/command-line.js";
+import { log, type TimeBudget } from "../../support/command-line.js";
 import { rounded, type Summary, summarize } from "../../support/samples.js";
 import { errorCount, type LoadVerdict, ShardLoad } from "../../support/shard-load.js";
 import type { ShardWriter } from "../../support/shard-writer.js";
@@ -12,11 +12,11 @@ import { restart } from "./crash.js";
 /** The result of a series of handovers. */
 export type HandOverResult = {
   /** The longest write latency of each shard that was handed over. */
-  readonly pauseMs: Figures;
+  readonly pauseMs: Quantiles;
   /** The same for the other shards during that time. */
-  readonly othersMs: Figures;
+  readonly othersMs: Quantiles;
   /** The baseline without handovers: the cost of the load and the machine alone. */
-  readonly restMs: Figures;
+  readonly restMs: Quantiles;
   readonly rounds: number;
   readonly samples: number;
   readonly writes: number;
@@ -28,7 +28,7 @@ export type HandOverResult = {
   readonly met: boolean;
 };
 
-type Figures = { readonly p50: number; readonly p99: number; readonly max: number };
+type Quantiles = { readonly p50: number; readonly p99: number; readonly max: number };
 type Window = { readonly from: number; readonly to: number };
 type Pauses = { readonly moved: number[]; readonly others: number[]; readonly rest: number[] };
 
@@ -57,17 +57,18 @@ export async function measureSigterm(
   const load = await startLoad(cluster);
   let rounds = 0;
   while (rounds < roundsMax && (rounds === 0 || budget.fits(sigtermRoundMs))) {
-    const { leader, nodes, shards } = await cluster.untilWhole();
+    const { leader, nodes, shards } = await cluster.untilHealthy();
     // Round-robin, skipping nodes that rejoined a fully replicated cluster and have no replicas.
     const inTurn = (index: number): string => nodes[(rounds + index) % nodes.length]?.id ?? "";
-    const holds = (id: string): boolean => nodes.some((node) => node.id === id && mayLead(node));
-    const victim = [0, 1, 2].map(inTurn).find(holds) ?? inTurn(0);
+    const isEligible = (id: string): boolean =>
+      nodes.some((node) => node.id === id && hasReplicas(node));
+    const victim = [0, 1, 2].map(inTurn).find(isEligible) ?? inTurn(0);
     // Primaries accumulate on nodes that have not left yet, so rebalance them.
     const share = Math.floor(shards.total / nodes.length);
-    for (const { id } of nodes) if (id !== victim) await cluster.letLead(id, share);
-    await cluster.letLead(victim, share);
-    const led = new Set(await cluster.shardsLedBy(victim));
-    await rest(load, pauses);
+    for (const { id } of nodes) if (id !== victim) await cluster.assignPrimaries(id, share);
+    await cluster.assignPrimaries(victim, share);
+    const led = new Set(await cluster.primaryShardsOf(victim));
+    await measureBaseline(load, pauses);
     const earlier = pauses.moved.length;
     const from = performance.now();
     cluster.program(victim).terminate();
@@ -79,7 +80,7 @@ export async function measureSigterm(
     rounds++;
     const who = victim === leader ? `${victim}, the leader` : victim;
     const longest = Math.round(Math.max(...pauses.moved.slice(earlier)));
-    say(`SIGTERM ${rounds}: ${led.size} shards of ${who}, gone in ${tookMs} ms, pause ${longest}`);
+    log(`SIGTERM ${rounds}: ${led.size} shards of ${who}, gone in ${tookMs} ms, pause ${longest}`);
   }
   return resultOf(pauses, await load.stop(), rounds);
 }
@@ -93,7 +94,7 @@ async function startLoad(cluster: BenchCluster): Promise<ShardLoad> {
   return load;
 }
 
-function mayLead({ primaries, backups }: { primaries: number; backups: number }): boolean {
+function hasReplicas({ primaries, backups }: { primaries: number; backups: number }): boolean {
   return primaries + backups > 0;
 }
 
@@ -104,26 +105,26 @@ export async function measureShardFailover(
   budget: TimeBudget,
 ): Promise<HandOverResult> {
   const pauses: Pauses = { moved: [], others: [], rest: [] };
-  await cluster.untilWhole();
+  await cluster.untilHealthy();
   const load = await startLoad(cluster);
   let rounds = 0;
   while (rounds < roundsMax && (rounds === 0 || budget.fits(1000))) {
     const writer = load.writers[rounds % load.writers.length];
     if (writer === undefined) break;
-    if (rounds % 8 === 0) await rest(load, pauses);
+    if (rounds % 8 === 0) await measureBaseline(load, pauses);
     const before = writer.ordinal;
     const from = performance.now();
     await cluster.client.admin.failover({ shard: writer.shard });
-    await untilLater(writer, before);
+    await untilNewEpoch(writer, before);
     await delay(afterMs);
     collect(load, new Set([writer.shard]), { from, to: performance.now() }, pauses);
     rounds++;
   }
-  say(`shard failover: ${rounds}, longest pause ${Math.round(Math.max(...pauses.moved))} ms`);
+  log(`shard failover: ${rounds}, longest pause ${Math.round(Math.max(...pauses.moved))} ms`);
   return resultOf(pauses, await load.stop(), rounds);
 }
 
-async function untilLater(writer: ShardWriter, ordinal: number): Promise<void> {
+async function untilNewEpoch(writer: ShardWriter, ordinal: number): Promise<void> {
   const deadline = performance.now() + handOverMsMax;
   while (writer.ordinal <= ordinal) {
     if (performance.now() > deadline) throw new Error(`shard ${writer.shard} was not handed over`);
@@ -132,7 +133,7 @@ async function untilLater(writer: ShardWriter, ordinal: number): Promise<void> {
 }
 
 /** The baseline: the same load without a handover, over a typical window. */
-async function rest(load: ShardLoad, pauses: Pauses): Promise<void> {
+async function measureBaseline(load: ShardLoad, pauses: Pauses): Promise<void> {
   await delay(afterMs);
   const from = performance.now();
   await delay(2 * afterMs);
@@ -149,12 +150,12 @@ function collect(load: ShardLoad, moved: ReadonlySet<number>, window: Window, pa
 }
 
 function resultOf(pauses: Pauses, verdict: LoadVerdict, rounds: number): HandOverResult {
-  const pauseMs = figuresOf(summarize(pauses.moved));
+  const pauseMs = quantilesOf(summarize(pauses.moved));
   const errors = errorCount(verdict);
   return {
     pauseMs,
-    othersMs: figuresOf(summarize(pauses.others)),
-    restMs: figuresOf(summarize(pauses.rest)),
+    othersMs: quantilesOf(summarize(pauses.others)),
+    restMs: quantilesOf(summarize(pauses.rest)),
     rounds,
     samples: pauses.moved.length,
     writes: verdict.writes,
@@ -167,6 +168,6 @@ function resultOf(pauses: Pauses, verdict: LoadVerdict, rounds: number): HandOve
   };
 }
 
-function figuresOf({ p50Ms, p99Ms, maxMs }: Summary): Figures {
+function quantilesOf({ p50Ms, p99Ms, maxMs }: Summary): Quantiles {
   return { p50: rounded(p50Ms), p99: rounded(p99Ms), max: rounded(maxMs) };
 }

@@ -8,8 +8,8 @@ import { BenchCluster } from "../../support/cluster.js";
 import {
   type BenchOptions,
   type BenchResult,
+  log,
   runBench,
-  say,
   type TimeBudget,
 } from "../../support/command-line.js";
 import { holdfastVersion } from "../../support/machine.js";
@@ -40,7 +40,7 @@ async function bench(options: BenchOptions, budget: TimeBudget): Promise<BenchRe
     await withDefaults(options, budget, { rounds, wants, results });
   }
   if (wants("lease300")) {
-    say("starting 3 nodes with a lease of 300 ms");
+    log("starting 3 nodes with a lease of 300 ms");
     await using cluster = await BenchCluster.start({
       nodes: 3,
       basePort: options.basePort,
@@ -69,7 +69,7 @@ async function withDefaults(
   },
 ): Promise<void> {
   const { rounds, wants, results } = plan;
-  say("starting 3 nodes");
+  log("starting 3 nodes");
   await using cluster = await BenchCluster.start({ nodes: 3, basePort: options.basePort });
   if (wants("crash")) {
     const targets = { targetP50Ms: 1200, targetP99Ms: 1800 };
@@ -119,7 +119,7 @@ function crashTable(rows: readonly (readonly [string, CrashResult | undefined])[
       ...(result.targetP50Ms === undefined ? [] : [`p50 ${result.targetP50Ms}`]),
       ...(result.targetP99Ms === undefined ? [] : [`p99 ${result.targetP99Ms}`]),
     ].join(", ");
-    return [[name, rounds, samples, p50Ms, p99Ms, maxMs, errors, lost, targets, arg(met)]];
+    return [[name, rounds, samples, p50Ms, p99Ms, maxMs, errors, lost, targets, yesOrNo(met)]];
   });
   return table([{ head: "KILLED" }, ...heads.map(right), { head: "MET" }], cells);
 }
@@ -133,7 +133,7 @@ function handOverTable(rows: readonly (readonly [string, HandOverResult | undefi
     const { pauseMs, restMs, othersMs, rounds, samples, writes, reads, errors, lost } = result;
     const slashed = (one: typeof restMs) => `${one.p50}/${one.p99}/${one.max}`;
     const times = [pauseMs.p50, pauseMs.p99, pauseMs.max, slashed(restMs), slashed(othersMs)];
-    const counts = [writes, reads, errors, lost, `p99 ${result.targetP99Ms}`, arg(result.met)];
+    const counts = [writes, reads, errors, lost, `p99 ${result.targetP99Ms}`, yesOrNo(result.met)];
     return [[name, rounds, samples, ...times, ...counts]];
   });
   return table([{ head: "HOW" }, ...[...heads, ...more].map(right), { head: "MET" }], cells);
@@ -148,10 +148,10 @@ function halfTable(result: HalfResult | undefined): string {
 
 function halfCells(result: HalfResult): (string | number)[] {
   const { rounds, single, singleShards, ms, shards, ratio, targetRatio, met } = result;
-  return [rounds, single, singleShards, ms, shards, ratio, targetRatio, arg(met)];
+  return [rounds, single, singleShards, ms, shards, ratio, targetRatio, yesOrNo(met)];
 }
 
-function arg(met: boolean): string {
+function yesOrNo(met: boolean): string {
   return met ? "yes" : "NO";
 }
 

@@ -26,9 +26,9 @@ export type HotOutcome = {
   readonly reads: number;
   readonly errors: number;
   /** Read latencies of the other keys in the hot key's shard. */
-  readonly besideMs: readonly number[];
+  readonly sameShardMs: readonly number[];
   /** Milliseconds from the start until this client learned that the key is hot. */
-  readonly toldMs: number | null;
+  readonly detectedMs: number | null;
 };
 
 export type HotTargets = { readonly holdfast: string; readonly redisPorts: readonly number[] };
@@ -39,12 +39,12 @@ const timeoutMs = 60_000;
 const callers = 64;
 const hotShare = 0.9;
 /** Of the other reads, half are for keys in the hot key's shard. */
-const besideShare = 0.5;
-const besideKeys = 100;
+const sameShardShare = 0.5;
+const sameShardKeys = 100;
 const otherKeys = 2000;
 const roundMs = 5;
 /** Reads are skipped while this many are in flight. */
-const openMax = 4000;
+const inFlightMax = 4000;
 
 type Read = (key: string) => Promise<unknown>;
 
@@ -75,24 +75,24 @@ async function run(task: HotTask): Promise<HotOutcome> {
   const read = readOf(task.subject);
   const startedAt = performance.now();
   const endsAt = startedAt + task.ms;
-  const besideMs: number[] = [];
-  let [reads, errors, open] = [0, 0, 0];
-  let toldMs: number | null = null;
-  const unheard = helping.on("hotKey", ({ key }) => {
-    if (String(key) === task.hot) toldMs ??= performance.now() - startedAt;
+  const sameShardMs: number[] = [];
+  let [reads, errors, inFlight] = [0, 0, 0];
+  let detectedMs: number | null = null;
+  const unsubscribe = helping.on("hotKey", ({ key }) => {
+    if (String(key) === task.hot) detectedMs ??= performance.now() - startedAt;
   });
   const one = async (): Promise<void> => {
     const draw = Math.random();
     const isHot = task.hot !== "" && draw < hotShare;
-    const isBeside = !isHot && Math.random() < besideShare;
-    const number = Math.floor(Math.random() * (isBeside ? besideKeys : otherKeys));
-    const key = isHot ? task.hot : isBeside ? `${task.beside}${number}` : `other-${number}`;
+    const isSameShard = !isHot && Math.random() < sameShardShare;
+    const number = Math.floor(Math.random() * (isSameShard ? sameShardKeys : otherKeys));
+    const key = isHot ? task.hot : isSameShard ? `${task.beside}${number}` : `other-${number}`;
     const at = performance.now();
     try {
       const value = await read(key);
       if (value === undefined || value === null) throw new Error(`${key} is missing`);
       reads++;
-      if (isBeside) besideMs.push(performance.now() - at);
+      if (isSameShard) sameShardMs.push(performance.now() - at);
     } catch {
       errors++;
     }
@@ -108,37 +108,37 @@ async function run(task: HotTask): Promise<HotOutcome> {
     await Promise.all(Array.from({ length: callers }, caller));
   } else {
     const all: Promise<void>[] = [];
-    let owed = 0;
+    let due = 0;
     let last = startedAt;
     while (performance.now() < endsAt) {
       await delay(roundMs);
       const now = performance.now();
-      owed += ((now - last) * task.perSecond) / 1000;
+      due += ((now - last) * task.perSecond) / 1000;
       last = now;
-      for (; owed >= 1; owed--) {
-        if (open >= openMax) continue;
-        open++;
+      for (; due >= 1; due--) {
+        if (inFlight >= inFlightMax) continue;
+        inFlight++;
         all.push(
           one().then(() => {
-            open--;
+            inFlight--;
           }),
         );
       }
     }
     await Promise.all(all);
   }
-  unheard();
-  return { reads, errors, besideMs, toldMs };
+  unsubscribe();
+  return { reads, errors, sameShardMs, detectedMs };
 }
 
-let areOthersThere = false;
+let areOthersWritten = false;
 
 /** Writes these keys into all caches, and the others on the first call. */
 async function fill(keys: readonly string[]): Promise<undefined> {
   const items = plain.namespace("default");
-  const others = areOthersThere ? 0 : otherKeys;
+  const others = areOthersWritten ? 0 : otherKeys;
   const all = [...keys, ...Array.from({ length: others }, (_, at) => `other-${at}`)];
-  areOthersThere = true;
+  areOthersWritten = true;
   const endsAt = performance.now() + timeoutMs;
   const write = async (key: string): Promise<void> => {
     await withRetries(
@@ -151,12 +151,12 @@ async function fill(keys: readonly string[]): Promise<undefined> {
 }
 
 /** Retries while allowed: on an overloaded machine, nodes may lack a leader for a moment. */
-async function withRetries<T>(mayTry: () => boolean, act: () => Promise<T>): Promise<T> {
+async function withRetries<T>(canRetry: () => boolean, act: () => Promise<T>): Promise<T> {
   for (;;) {
     try {
       return await act();
     } catch (error) {
-      if (!mayTry()) throw error;
+      if (!canRetry()) throw error;
       await delay(100);
     }
   }

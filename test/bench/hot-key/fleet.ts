@@ -4,8 +4,8 @@
 import { join } from "node:path";
 import { builtProgram } from "../../../jepsen-like/pool/worker-program.js";
 import { BenchCluster } from "../../support/cluster.js";
-import { say } from "../../support/command-line.js";
-import { home, processorUsOfThreads } from "../../support/machine.js";
+import { log } from "../../support/command-line.js";
+import { home, processCpuUs } from "../../support/machine.js";
 import { RedisCluster } from "../../support/redis-cluster.js";
 import { redisVersion } from "../../support/redis-server.js";
 import { Subprocess } from "../../support/subprocess.js";
@@ -20,7 +20,7 @@ const redisOffset = 150;
 export type FleetOutcome = Omit<HotOutcome, "detectedMs"> & {
   readonly serverUs: readonly number[];
   /** When the first client learned that the key is hot; null if none did. */
-  readonly toldMs: number | null;
+  readonly detectedMs: number | null;
 };
 
 export class HotFleet implements AsyncDisposable {
@@ -40,11 +40,11 @@ export class HotFleet implements AsyncDisposable {
   }
 
   static async start(basePort: number): Promise<HotFleet> {
-    say(`starting ${nodes} nodes and ${clients} applications`);
+    log(`starting ${nodes} nodes and ${clients} applications`);
     const cluster = await BenchCluster.start({ nodes, basePort });
-    const isThere = redisVersion() !== undefined;
-    if (!isThere) say("Redis is not installed: skipped (apt-get install redis-server)");
-    const redis = isThere ? await RedisCluster.start(basePort + redisOffset) : undefined;
+    const isInstalled = redisVersion() !== undefined;
+    if (!isInstalled) log("Redis is not installed: skipped (apt-get install redis-server)");
+    const redis = isInstalled ? await RedisCluster.start(basePort + redisOffset) : undefined;
     const redisPorts = redis?.masters.map(({ port }) => port) ?? [];
     const targets: HotTargets = { holdfast: cluster.addresses.join(","), redisPorts };
     // Compiled once: eight processes that each compile it would take the machine half a minute.
@@ -74,16 +74,16 @@ export class HotFleet implements AsyncDisposable {
   /** Runs the task in all processes. @param task `perSecond` is for all of them together */
   async run(task: HotTask): Promise<FleetOutcome> {
     const pids = this.pidsOf(task.subject);
-    const before = pids.map(processorUsOfThreads);
+    const before = pids.map(processCpuUs);
     const each = { ...task, perSecond: task.perSecond / clients };
     const outcomes = await Promise.all(this.#children.map((child) => child.call("run", each)));
-    const serverUs = pids.map((pid, at) => processorUsOfThreads(pid) - (before[at] ?? 0));
-    const noticeMs = outcomes.flatMap(({ toldMs }) => toldMs ?? []);
+    const serverUs = pids.map((pid, at) => processCpuUs(pid) - (before[at] ?? 0));
+    const noticeMs = outcomes.flatMap(({ detectedMs }) => detectedMs ?? []);
     return {
       reads: outcomes.reduce((sum, one) => sum + one.reads, 0),
       errors: outcomes.reduce((sum, one) => sum + one.errors, 0),
-      besideMs: outcomes.flatMap(({ besideMs }) => besideMs),
-      toldMs: noticeMs.length === 0 ? null : Math.min(...noticeMs),
+      sameShardMs: outcomes.flatMap(({ sameShardMs }) => sameShardMs),
+      detectedMs: noticeMs.length === 0 ? null : Math.min(...noticeMs),
       serverUs,
     };
   }

@@ -25,7 +25,7 @@ const targets = {
 /**
  * The read rate for measuring the latency of other keys, low enough not to saturate the machine.
  */
-const calmPerSecond = 12_000;
+const moderatePerSecond = 12_000;
 const hotShare = 0.9;
 /** Time for clients to detect a new hot key. */
 const warmUpMs = 3000;
@@ -55,10 +55,10 @@ async function round(fleet: HotFleet, ms: number): Promise<Round> {
     if (outcome.errors > 0) throw new Error(`${outcome.errors} reads of ${subject} failed`);
     return outcome;
   };
-  const calm = { perSecond: calmPerSecond * (1 - hotShare), hot: "" };
+  const calm = { perSecond: moderatePerSecond * (1 - hotShare), hot: "" };
   const quiet = await run("helping", calm);
   const warmUp = await run("helping", { ms: warmUpMs });
-  const shared = await run("helping", { perSecond: calmPerSecond });
+  const shared = await run("helping", { perSecond: moderatePerSecond });
   const helped = await run("helping");
   const plain = await run("plain");
   const redis = fleet.redis === undefined ? undefined : await run("redis");
@@ -68,8 +68,8 @@ async function round(fleet: HotFleet, ms: number): Promise<Round> {
     helpedUs: usPerRead(helped),
     redisUs: redis && usPerRead(redis),
     mostLoadedToMean: Math.max(...helped.serverUs) / mean,
-    p99Ratio: quantile(shared.besideMs, 0.99) / quantile(quiet.besideMs, 0.99),
-    detectedMs: warmUp.toldMs ?? Number.POSITIVE_INFINITY,
+    p99Ratio: quantile(shared.sameShardMs, 0.99) / quantile(quiet.sameShardMs, 0.99),
+    detectedMs: warmUp.detectedMs ?? Number.POSITIVE_INFINITY,
   };
 }
 
@@ -80,23 +80,23 @@ async function bench(options: BenchOptions, budget: TimeBudget): Promise<BenchRe
   while (rounds.length < (options.quick ? 1 : 5) && (rounds.length === 0 || budget.fits(10 * ms))) {
     rounds.push(await round(fleet, ms));
   }
-  const middle = (of: (one: Round) => number): number => rounded(median(rounds.map(of)));
+  const medianOf = (of: (one: Round) => number): number => rounded(median(rounds.map(of)));
   const hasRedis = fleet.redis !== undefined;
   const figures = {
     cpuPerRead: {
-      ratio: middle(({ helpedUs, plainUs }) => helpedUs / plainUs),
+      ratio: medianOf(({ helpedUs, plainUs }) => helpedUs / plainUs),
       vsRedisCluster: hasRedis
-        ? middle(({ helpedUs, redisUs = Number.NaN }) => helpedUs / redisUs)
+        ? medianOf(({ helpedUs, redisUs = Number.NaN }) => helpedUs / redisUs)
         : null,
     },
-    mostLoadedToMean: middle((one) => one.mostLoadedToMean),
-    neighboursP99Ratio: middle((one) => one.p99Ratio),
+    mostLoadedToMean: medianOf((one) => one.mostLoadedToMean),
+    neighboursP99Ratio: medianOf((one) => one.p99Ratio),
     detectedMs: Math.round(median(rounds.map((one) => one.detectedMs))),
   };
   const us = {
-    plain: middle(({ plainUs }) => plainUs),
-    helped: middle(({ helpedUs }) => helpedUs),
-    redisCluster: hasRedis ? middle(({ redisUs = Number.NaN }) => redisUs) : null,
+    plain: medianOf(({ plainUs }) => plainUs),
+    helped: medianOf(({ helpedUs }) => helpedUs),
+    redisCluster: hasRedis ? medianOf(({ redisUs = Number.NaN }) => redisUs) : null,
   };
   const { ratio, vsRedisCluster } = figures.cpuPerRead;
   const rows: [string, string | number, string][] = [

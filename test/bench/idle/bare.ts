@@ -10,7 +10,7 @@ const heartbeatMs = 200;
 const heartbeatsPerContact = 5;
 const messageBytes = 64;
 /** Each message begins with one of these. */
-const kind = { heartbeat: 1, question: 2, answer: 3 } as const;
+const kind = { heartbeat: 1, probe: 2, reply: 3 } as const;
 
 const [own = 0, ...ports] = process.argv.slice(2).map(Number);
 const peers: Socket[] = [];
@@ -22,7 +22,7 @@ function send(socket: Socket, messageKind: number): void {
 
 function tick(): void {
   if (++heartbeats % heartbeatsPerContact > 0) return;
-  for (const peer of peers) send(peer, kind.question);
+  for (const peer of peers) send(peer, kind.probe);
 }
 
 function serve(socket: Socket): Socket {
@@ -31,7 +31,7 @@ function serve(socket: Socket): Socket {
   return socket.on("data", (bytes: Buffer) => {
     for (let at = 0; at < bytes.length; at += messageBytes) {
       const messageKind = bytes[at];
-      if (messageKind !== kind.answer) send(socket, kind.answer);
+      if (messageKind !== kind.reply) send(socket, kind.reply);
       if (messageKind === kind.heartbeat) tick();
     }
   });

@@ -8,8 +8,8 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { table } from "../../../cli/output/table.js";
 import { BenchCluster } from "../../support/cluster.js";
-import { type BenchOptions, type BenchResult, runBench, say } from "../../support/command-line.js";
-import { holdfastVersion, home, processorUsOfThreads } from "../../support/machine.js";
+import { type BenchOptions, type BenchResult, log, runBench } from "../../support/command-line.js";
+import { holdfastVersion, home, processCpuUs } from "../../support/machine.js";
 import { rounded } from "../../support/samples.js";
 
 const nodes = 3;
@@ -42,12 +42,12 @@ type Reading = {
 
 async function bench(options: BenchOptions): Promise<BenchResult> {
   const ms = options.quick ? quickMs : fullMs;
-  say(`starting ${nodes} nodes`);
+  log(`starting ${nodes} nodes`);
   const bare = await startBare(options.basePort + barePortOffset);
   await using cluster = await BenchCluster.start({ nodes, basePort: options.basePort });
   // A client keeps connections alive.
   await cluster.client.close();
-  say(`${ms.rest / 1000} s of rest, then ${ms.look / 1000} s of measuring`);
+  log(`${ms.rest / 1000} s of rest, then ${ms.look / 1000} s of measuring`);
   await delay(ms.rest);
   const ids = Array.from({ length: nodes }, (_, at) => `n${at + 1}`);
   const [costs, bareCosts] = await Promise.all([
@@ -84,12 +84,12 @@ function read(pid: number): Reading {
   const status = readFileSync(`/proc/${pid}/status`, "latin1");
   const wakes = Number(status.match(/^voluntary_ctxt_switches:\s+(\d+)/m)?.[1]);
   const mainUs = Number.parseInt(readFileSync(`/proc/${pid}/schedstat`, "latin1"), 10) / 1000;
-  return { at: performance.now(), us: processorUsOfThreads(pid), mainUs, wakes };
+  return { at: performance.now(), us: processCpuUs(pid), mainUs, wakes };
 }
 
-async function measure(node: string, pid: number, pollMs: number): Promise<NodeCost> {
+async function measure(node: string, pid: number, durationMs: number): Promise<NodeCost> {
   const before = read(pid);
-  await delay(pollMs);
+  await delay(durationMs);
   const after = read(pid);
   const ms = after.at - before.at;
   return {

@@ -10,7 +10,7 @@ import pg from "pg";
 import { stringify } from "yaml";
 import { LinkProxy } from "../../../jepsen-like/world/live/link-proxy.js";
 import { text } from "../../../src/sdk/index.js";
-import { OwnPostgres } from "../../origin/own-postgres.js";
+import { TestPostgres } from "../../origin/own-postgres.js";
 import { BenchCluster, withRetries } from "../../support/cluster.js";
 import { mainModuleOf } from "../../support/node-program.js";
 
@@ -37,21 +37,21 @@ async function startCluster(basePort: number, nodes: number, isLinked: boolean) 
   const cluster = await BenchCluster.start({ nodes, basePort, shards: 6 });
   const { admin } = cluster.client;
   while ((await admin.cluster()).version < 4) await delay(50);
-  const terms = { ttl_max: "1h" };
-  await admin.createNamespace("pages", { ...terms, link: isLinked ? "writes" : "none" });
-  await admin.createNamespace("rows", { ...terms, link: isLinked ? "deletes" : "none" });
+  const settings = { ttl_max: "1h" };
+  await admin.createNamespace("pages", { ...settings, link: isLinked ? "writes" : "none" });
+  await admin.createNamespace("rows", { ...settings, link: isLinked ? "deletes" : "none" });
   return cluster;
 }
 
 export class LinkedBench implements AsyncDisposable {
   readonly regions: readonly Region[];
   readonly unlinked: BenchCluster;
-  readonly primary: OwnPostgres;
-  readonly standby: OwnPostgres;
+  readonly primary: TestPostgres;
+  readonly standby: TestPostgres;
   readonly #proxies: { from: Region; to: Region; proxy: LinkProxy; port: number }[] = [];
   readonly #workers = new Map<Region, ChildProcess>();
 
-  private constructor(clusters: BenchCluster[], primary: OwnPostgres, standby: OwnPostgres) {
+  private constructor(clusters: BenchCluster[], primary: TestPostgres, standby: TestPostgres) {
     this.primary = primary;
     this.standby = standby;
     this.unlinked = clusters[names.length] as BenchCluster;
@@ -64,7 +64,7 @@ export class LinkedBench implements AsyncDisposable {
 
   /** @param nodes the number of nodes per cluster */
   static async start(basePort: number, nodes: number): Promise<LinkedBench> {
-    const primary = await OwnPostgres.start();
+    const primary = await TestPostgres.start();
     await primary.sql(`CREATE TABLE rows (id int PRIMARY KEY, version int);
       INSERT INTO rows SELECT i, 0 FROM generate_series(0, 999) i`);
     const standby = await primary.standby({ recovery_min_apply_delay: "300ms" });
@@ -139,8 +139,8 @@ export class LinkedBench implements AsyncDisposable {
       while ((await cluster.client.admin.links()).length < names.length - 1) await delay(50);
       await itemsOf(cluster, "rows").invalidateTags(["none"], { wait: "all", timeoutMs: 10_000 });
     };
-    const mayTry = () => performance.now() < deadline;
-    await Promise.all(this.regions.map((one) => withRetries(mayTry, () => confirm(one))));
+    const canRetry = () => performance.now() < deadline;
+    await Promise.all(this.regions.map((one) => withRetries(canRetry, () => confirm(one))));
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -9,8 +9,8 @@ const callers = 16;
 const keysEach = 20;
 const waitMsMax = 90_000;
 
-async function until(what: string, holds: () => boolean | Promise<boolean>): Promise<void> {
-  for (const deadline = performance.now() + waitMsMax; !(await holds()); await delay(10)) {
+async function until(what: string, condition: () => boolean | Promise<boolean>): Promise<void> {
+  for (const deadline = performance.now() + waitMsMax; !(await condition()); await delay(10)) {
     if (performance.now() > deadline) throw new Error(`timed out waiting for ${what}`);
   }
 }
@@ -90,7 +90,7 @@ export async function regionLoss(bench: LinkedBench, home: Region, other: Region
         .then(() => app.readAll(cache))
         .finally(end);
       seconds.push(rounded((Math.max(...app.resumedAt.values()) - startedAt) / 1000));
-      await home.cluster.untilWhole();
+      await home.cluster.untilHealthy();
       bench.startWorker(home);
       await until("the failback", () => cache.activeCluster === 0);
       await app.readAll(cache);

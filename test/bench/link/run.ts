@@ -3,7 +3,7 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 import type { BenchCluster } from "../../support/cluster.js";
-import { runBench, say } from "../../support/command-line.js";
+import { log, runBench } from "../../support/command-line.js";
 import { median, rounded, summarize } from "../../support/samples.js";
 import { itemsOf, LinkedBench, oneWayMs, type Region } from "./linked-bench.js";
 import { backlogRate, regionLoss } from "./outages.js";
@@ -88,15 +88,15 @@ async function loadsPerKey(bench: LinkedBench, region: Region): Promise<number> 
 }
 
 /** Changes and reads ten rows in all regions, through one fault after another. */
-async function throughFaults(bench: LinkedBench) {
+async function runWithFaults(bench: LinkedBench) {
   const counts = { stale: 0, reads: 0, receipts: 0, unconfirmed: 0 };
   /** The newest version that each region has confirmed, by row. */
   const floors = new Map(bench.regions.map((one) => [one, new Array<number>(10).fill(0)]));
-  let isOver = false;
+  let isStopped = false;
   /** Its loaders use the primary. */
   const eu = bench.regions[0] as Region;
   const write = async (region: Region, wait: "region" | "all"): Promise<void> => {
-    for (let turn = 0; !isOver; turn++, await delay(50)) {
+    for (let turn = 0; !isStopped; turn++, await delay(50)) {
       const id = (7 * turn + bench.regions.indexOf(region)) % 10;
       const update = "UPDATE rows SET version = version + 1 WHERE id = $1 RETURNING version";
       const [row] = (await eu.reads.query<{ version: number }>(update, [id])).rows;
@@ -111,7 +111,7 @@ async function throughFaults(bench: LinkedBench) {
     }
   };
   const read = async (region: Region): Promise<void> => {
-    for (let id = 0; !isOver; id = (id + 1) % 10, await delay(2)) {
+    for (let id = 0; !isStopped; id = (id + 1) % 10, await delay(2)) {
       const floor = floors.get(region)?.[id] ?? 0;
       const version = await readRow(region, id).catch(() => undefined);
       if (version !== undefined) counts.reads++;
@@ -124,17 +124,17 @@ async function throughFaults(bench: LinkedBench) {
     write(one, "region"),
   ]);
   try {
-    for (const region of bench.regions) await disturb(bench, region);
+    for (const region of bench.regions) await injectFaults(bench, region);
   } finally {
-    isOver = true;
+    isStopped = true;
     await Promise.all(running);
   }
   return counts;
 }
 
-async function disturb(bench: LinkedBench, region: Region): Promise<void> {
+async function injectFaults(bench: LinkedBench, region: Region): Promise<void> {
   const node = region.cluster.program("n1");
-  say(`faults in ${region.name}`);
+  log(`faults in ${region.name}`);
   const faults: readonly (readonly [begin: () => unknown, end: () => unknown])[] = [
     [() => bench.partition(region), () => bench.partition(undefined)],
     [() => bench.killWorker(region), () => bench.startWorker(region)],
@@ -155,19 +155,19 @@ async function disturb(bench: LinkedBench, region: Region): Promise<void> {
 
 runBench("bench:link", async ({ basePort, quick }) => {
   await using bench = await LinkedBench.start(basePort, quick ? 1 : 3);
-  say("local operations");
+  log("local operations");
   const ratios = await localRatios(bench, quick ? 8000 : 20_000);
   await bench.untilIdle();
-  say(`${JSON.stringify(ratios)}; invalidations`);
+  log(`${JSON.stringify(ratios)}; invalidations`);
   const extra = summarize(await invalidationExtras(bench, quick ? 70 : 200));
-  say(`${JSON.stringify(extra)}; a partition`);
+  log(`${JSON.stringify(extra)}; a partition`);
   const loadsPerKeyPartitioned = await loadsPerKey(bench, bench.regions[2] as Region);
-  say(`${loadsPerKeyPartitioned} loads per key; faults`);
-  const faults = await throughFaults(bench);
+  log(`${loadsPerKeyPartitioned} loads per key; faults`);
+  const faults = await runWithFaults(bench);
   const [eu, us] = bench.regions as [Region, Region];
-  say(`${JSON.stringify(faults)}; a backlog`);
+  log(`${JSON.stringify(faults)}; a backlog`);
   const backlogKeysPerSecond = await backlogRate(bench, eu, us, quick ? 30_000 : 60_000);
-  say(`${backlogKeysPerSecond} keys per second; the loss of a region`);
+  log(`${backlogKeysPerSecond} keys per second; the loss of a region`);
   const loss = await regionLoss(bench, eu, us);
   const targets = {
     localRatio: Math.max(...Object.values(ratios)),

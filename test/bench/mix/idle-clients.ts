@@ -3,7 +3,7 @@
 import { connect, type Socket } from "node:net";
 
 /** Connections that are opened at the same time. */
-const atOnce = 100;
+const concurrency = 100;
 
 /** Opens a connection that completes the handshake and then stays idle. */
 function open(port: number): Promise<Socket> {
@@ -24,7 +24,7 @@ function open(port: number): Promise<Socket> {
 async function main(port: number, count: number): Promise<void> {
   const sockets: Socket[] = [];
   while (sockets.length < count) {
-    const next = Math.min(atOnce, count - sockets.length);
+    const next = Math.min(concurrency, count - sockets.length);
     sockets.push(...(await Promise.all(Array.from({ length: next }, () => open(port)))));
   }
   process.send?.("open");

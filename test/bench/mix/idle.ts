@@ -5,7 +5,7 @@ import { type ChildProcess, fork } from "node:child_process";
 import { once } from "node:events";
 import { fileURLToPath } from "node:url";
 import { openFilesMax } from "../../../src/platform/descriptor-watch.js";
-import { say } from "../../support/command-line.js";
+import { log } from "../../support/command-line.js";
 import { residentBytes } from "../../support/machine.js";
 import { median, rounded } from "../../support/samples.js";
 
@@ -52,8 +52,8 @@ export async function measureIdle(
     // Later rounds reuse the memory, so only the first is meaningful.
     if (round === 0) bytes.push(held);
     ratios.push((await perSecond()) / without);
-    say(`round ${round + 1} of ${rounds}: ${Math.round(held / connections)} bytes each`);
-    await endOf(clients);
+    log(`round ${round + 1} of ${rounds}: ${Math.round(held / connections)} bytes each`);
+    await stopChild(clients);
   }
   return {
     connections,
@@ -85,7 +85,7 @@ async function openIdle(port: number, connections: number): Promise<ChildProcess
   return child;
 }
 
-async function endOf(child: ChildProcess): Promise<void> {
+async function stopChild(child: ChildProcess): Promise<void> {
   const ended = once(child, "exit");
   child.disconnect();
   await ended;

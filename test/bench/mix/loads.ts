@@ -25,7 +25,7 @@ export type Load = AsyncDisposable & {
   plan(numbers: readonly number[]): Promise<() => Promise<unknown>>;
 };
 
-export async function provide(subject: Subject, fixture: Fixture | undefined): Promise<void> {
+export async function loadFixture(subject: Subject, fixture: Fixture | undefined): Promise<void> {
   if (fixture === undefined || subject.fixtures.has(fixture)) return;
   subject.fixtures.add(fixture);
   using client = await RespClient.open(subject.port);
@@ -33,7 +33,7 @@ export async function provide(subject: Subject, fixture: Fixture | undefined): P
 }
 
 /** Runs a task for each item, with one in flight per worker. */
-function share<W, T>(
+function distribute<W, T>(
   workers: readonly W[],
   items: readonly T[],
   task: (worker: W, item: T) => Promise<unknown>,
@@ -47,13 +47,13 @@ function share<W, T>(
 }
 
 function concurrently<T>(count: number, items: readonly T[], task: (item: T) => Promise<unknown>) {
-  return share(sequence(count, Number), items, (_worker, item) => task(item));
+  return distribute(sequence(count, Number), items, (_worker, item) => task(item));
 }
 
 /** 32 connections that send one operation at a time, or 4 that send `depth`. */
 export async function respLoad(subject: Subject, workload: Workload, depth: number): Promise<Load> {
   const { needs, operation, prepare } = workload;
-  await provide(subject, needs);
+  await loadFixture(subject, needs);
   const clients = await Promise.all(
     sequence(depth === 1 ? 32 : 4, () => RespClient.open(subject.port)),
   );
@@ -63,7 +63,7 @@ export async function respLoad(subject: Subject, workload: Workload, depth: numb
       const batches = sequence(Math.ceil(numbers.length / depth), (at) =>
         batchOf(numbers.slice(at * depth, (at + 1) * depth).flatMap(operation)),
       );
-      return () => share(clients, batches, (client, batch) => client.send(batch));
+      return () => distribute(clients, batches, (client, batch) => client.send(batch));
     },
     async [Symbol.asyncDispose]() {
       for (const client of clients) client[Symbol.dispose]();

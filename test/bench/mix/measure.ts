@@ -2,9 +2,9 @@
 // that a change in the machine's load affects all of them.
 
 import { setTimeout as delay } from "node:timers/promises";
-import { processorUsOfThread, processorUsOfThreads } from "../../support/machine.js";
+import { processCpuUs, threadCpuUs } from "../../support/machine.js";
 import { median, rounded, type Summary, summarize } from "../../support/samples.js";
-import { type Load, provide, respLoad, type Subject } from "./loads.js";
+import { type Load, loadFixture, respLoad, type Subject } from "./loads.js";
 import { batchOf, RespClient } from "./resp-client.js";
 import { common, sequence, type Workload } from "./workloads.js";
 
@@ -24,7 +24,7 @@ const unit = 32;
  */
 const warmMainShare = 0.95;
 /** Compilation comes in bursts, so that share is taken over this many turns. */
-const calmTurns = 3;
+const windowTurns = 3;
 
 type Turn = { readonly us: number; readonly totalMs: number; readonly mainShare: number };
 
@@ -65,7 +65,7 @@ class Runner {
   async warmUp(): Promise<boolean> {
     for (let spentMs = 0; spentMs < this.#warmUpMsMax; ) {
       let [allMs, mainMs] = [0, 0];
-      while (allMs < calmTurns * this.#turnMs) {
+      while (allMs < windowTurns * this.#turnMs) {
         const { totalMs, mainShare } = await this.turn();
         allMs += totalMs;
         mainMs += totalMs * mainShare;
@@ -82,7 +82,7 @@ class Runner {
     await delay(10);
     const sum = (of: (pid: number) => number): number =>
       this.#subject.pids.reduce((total, pid) => total + of(pid), 0);
-    return { all: sum(processorUsOfThreads), main: sum(processorUsOfThread) };
+    return { all: sum(processCpuUs), main: sum(threadCpuUs) };
   }
 }
 
@@ -138,7 +138,8 @@ export async function latencies(
       return isProxied && commands[0]?.[0] === "MULTI" ? commands.slice(1, -1) : commands;
     },
   };
-  for (const subject of subjects) for (const { needs } of latencyMix) await provide(subject, needs);
+  for (const subject of subjects)
+    for (const { needs } of latencyMix) await loadFixture(subject, needs);
   const cold = await inTurns(subjects, mix, effort.latencySeconds);
   let isSettled = true;
   for (const subject of subjects) {

@@ -4,7 +4,7 @@
 
 import { table } from "../../../cli/output/table.js";
 import { BenchCluster } from "../../support/cluster.js";
-import { type BenchOptions, type BenchResult, runBench, say } from "../../support/command-line.js";
+import { type BenchOptions, type BenchResult, log, runBench } from "../../support/command-line.js";
 import { holdfastVersion } from "../../support/machine.js";
 import { redisPrograms } from "../../support/redis-server.js";
 import type { Summary } from "../../support/samples.js";
@@ -62,7 +62,7 @@ type LatencyRow = Latencies & { readonly name: string };
 function peerPrograms(): ReturnType<typeof redisPrograms> {
   const programs = redisPrograms().sort((a, b) => b.major - a.major);
   return ["Redis", "Valkey"].flatMap(
-    (maker) => programs.find(({ name }) => name.startsWith(maker)) ?? [],
+    (vendor) => programs.find(({ name }) => name.startsWith(vendor)) ?? [],
   );
 }
 
@@ -85,13 +85,13 @@ class Mix {
   readonly latency: LatencyRow[] = [];
   readonly #options: BenchOptions;
   readonly #effort: Effort;
-  readonly #wanted: ReadonlySet<string>;
+  readonly #selected: ReadonlySet<string>;
 
   constructor(options: BenchOptions) {
     const { only } = options;
     this.#options = options;
     this.#effort = options.quick ? quick : full;
-    this.#wanted = new Set(
+    this.#selected = new Set(
       Object.entries(parts).flatMap(([part, names]) =>
         names.filter((name) => only === undefined || only.has(part) || only.has(name)),
       ),
@@ -100,19 +100,19 @@ class Mix {
 
   async run(): Promise<void> {
     const single = [...parts.common, ...parts.other];
-    await this.#on({ nodes: 1 }, single, async (all, cluster) => {
+    await this.#withServers({ nodes: 1 }, single, async (all, cluster) => {
       await this.#commands(all, common);
       await this.#jobs(all, cluster);
       await this.#commands(all, other);
     });
     const clustered = [...parts.proxy, ...Object.keys(sdkWorkloads)];
-    await this.#on({ nodes: 3 }, clustered, async (all, cluster) => {
+    await this.#withServers({ nodes: 3 }, clustered, async (all, cluster) => {
       await this.#commands(all.filter(servesAllKeys), forwarded);
       for (const [name, workload] of Object.entries(sdkWorkloads)) {
         await this.#sdk(name, workload, all, cluster);
       }
     });
-    await this.#on({ nodes: 3, shards: wide.shards }, [wide.name], (all, cluster) =>
+    await this.#withServers({ nodes: 3, shards: wide.shards }, [wide.name], (all, cluster) =>
       this.#sdk(wide.name, sdkWorkloads["sdk-invalidate-tag"], all, cluster),
     );
     await this.#latency("latency-1-node", 1);
@@ -120,12 +120,12 @@ class Mix {
   }
 
   /** Starts the servers if any of these workloads is selected. */
-  async #on(
+  async #withServers(
     size: { readonly nodes: number; readonly shards?: number },
     names: readonly string[],
     measure: (subjects: readonly Subject[], cluster: BenchCluster) => Promise<void>,
   ): Promise<void> {
-    if (!names.some((name) => this.#wanted.has(name))) return;
+    if (!names.some((name) => this.#selected.has(name))) return;
     const { basePort } = this.#options;
     await using cluster = await BenchCluster.start({ ...size, basePort, leaseMs, memory: "1gb" });
     const subjects = [holdfastOf(cluster, basePort)];
@@ -165,7 +165,7 @@ class Mix {
   }
 
   async #jobs(subjects: readonly Subject[], { client: { admin } }: BenchCluster): Promise<void> {
-    if (!this.#wanted.has("bullmq-job")) return;
+    if (!this.#selected.has("bullmq-job")) return;
     const settings = {
       redis_db: `${jobDatabase}`,
       one_slot: "true",
@@ -185,17 +185,17 @@ class Mix {
     open: Parameters<typeof cpuPerOperation>[1],
     warmUp = 1,
   ): Promise<void> {
-    if (!this.#wanted.has(name)) return;
+    if (!this.#selected.has(name)) return;
     const effort = { ...this.#effort, warmUpMsMax: warmUp * this.#effort.warmUpMsMax };
     const { us, isSettled } = await cpuPerOperation(subjects, open, effort);
-    say(`${name}, depth ${depth}: ${us.join(", ")} µs`);
+    log(`${name}, depth ${depth}: ${us.join(", ")} µs`);
     this.cpu.push({ name, depth, us, isSettled });
   }
 
   /** Starts its own servers, which must be cold. */
   #latency(name: string, nodes: number): Promise<void> {
-    return this.#on({ nodes }, [name], async (all) => {
-      say(name);
+    return this.#withServers({ nodes }, [name], async (all) => {
+      log(name);
       const measured = await latencies(all.filter(servesAllKeys), this.#effort, nodes > 1);
       this.latency.push({ name, ...measured });
     });
@@ -258,7 +258,7 @@ async function bench(options: BenchOptions): Promise<BenchResult> {
 }
 
 async function benchIdle({ idle, basePort, quick: isQuick }: BenchOptions): Promise<BenchResult> {
-  say(`starting one node, and ${idle} idle connections`);
+  log(`starting one node, and ${idle} idle connections`);
   await using cluster = await BenchCluster.start({ nodes: 1, basePort, leaseMs });
   const subject = holdfastOf(cluster, basePort);
   await using load = await respLoad(subject, common.get, 1);

@@ -29,7 +29,7 @@ export type RegionClusterOptions = {
 
 const linksOffset = 120;
 const linksEach = 8;
-const wholeMsMax = 120_000;
+const readyMsMax = 120_000;
 const pollMs = 100;
 
 /** A link between two regions. */
@@ -71,11 +71,11 @@ export class RegionCluster implements AsyncDisposable {
     }));
     launcher.start();
     const endpoints = launcher.addresses;
-    const operator = await connect({ endpoints, region: regions[0], timeoutMs: wholeMsMax / 2 });
+    const operator = await connect({ endpoints, region: regions[0], timeoutMs: readyMsMax / 2 });
     const cluster = new RegionCluster({ options, operator, launcher, links, dials });
     await cluster.until("a whole cluster of version 2", async () => {
       const { version } = await operator.admin.cluster();
-      return version >= 2 && (await cluster.#isWhole());
+      return version >= 2 && (await cluster.#isHealthy());
     });
     return cluster;
   }
@@ -99,7 +99,7 @@ export class RegionCluster implements AsyncDisposable {
         const isHome = primary !== undefined && this.regionOf(primary.node) === home;
         return isHome && isSafe && [...others].every((region) => regions.has(region));
       });
-      return isPlaced && (await this.#isWhole());
+      return isPlaced && (await this.#isHealthy());
     });
   }
 
@@ -108,9 +108,9 @@ export class RegionCluster implements AsyncDisposable {
   }
 
   /** Polls until the condition holds. @throws {Error} on timeout */
-  async until(what: string, holds: () => Promise<boolean>): Promise<void> {
-    const deadline = performance.now() + wholeMsMax;
-    while (!(await holds().catch(() => false))) {
+  async until(what: string, condition: () => Promise<boolean>): Promise<void> {
+    const deadline = performance.now() + readyMsMax;
+    while (!(await condition().catch(() => false))) {
       if (performance.now() > deadline) throw new Error(`there never was ${what}`);
       await delay(pollMs);
     }
@@ -164,7 +164,7 @@ export class RegionCluster implements AsyncDisposable {
       if (this.regionOf(program.id) === region) program.kill();
   }
 
-  async #isWhole(): Promise<boolean> {
+  async #isHealthy(): Promise<boolean> {
     const { leader, nodes, shards } = await this.operator.admin.status();
     const isComplete = nodes.length === this.#launcher.programs.length && leader !== null;
     const isServed = shards.total > 0 && shards.serving === shards.total;

@@ -6,8 +6,8 @@ import { slotOf } from "../../../src/model/slot.js";
 import {
   type BenchOptions,
   type BenchResult,
+  log,
   runBench,
-  say,
   type TimeBudget,
 } from "../../support/command-line.js";
 import { holdfastVersion } from "../../support/machine.js";
@@ -25,35 +25,39 @@ const keys = Array.from({ length: 400 }, (_, at) => `key-${at}`);
 
 async function bench(options: BenchOptions, _budget: TimeBudget): Promise<BenchResult> {
   const size = options.quick ? quick : full;
-  say("starting five nodes in three regions, and two in one");
+  log("starting five nodes in three regions, and two in one");
   const layout = { shards, regions: ["eu", "eu", "us", "us", "ap"] };
-  await using world = await RegionCluster.start({ ...layout, basePort: options.basePort });
-  const lone = { shards, regions: ["eu", "eu"], basePort: options.basePort + secondOffset };
-  await using single = await RegionCluster.start(lone);
-  await world.settle(home);
-  for (const cluster of [world, single]) await cluster.createNamespace();
+  await using multi = await RegionCluster.start({ ...layout, basePort: options.basePort });
+  const baselineOptions = {
+    shards,
+    regions: ["eu", "eu"],
+    basePort: options.basePort + secondOffset,
+  };
+  await using single = await RegionCluster.start(baselineOptions);
+  await multi.settle(home);
+  for (const cluster of [multi, single]) await cluster.createNamespace();
   const [eu, us, ap] = [
-    await world.client("eu"),
-    await world.client("us"),
-    await world.client("ap"),
+    await multi.client("eu"),
+    await multi.client("us"),
+    await multi.client("ap"),
   ];
   const alone = await single.client("eu");
   await eu.call("write", { keys, value: "v" });
   await alone.call("write", { keys, value: "v" });
 
-  say("reads");
+  log("reads");
   const reads = await measureReads({ far: [us, ap], alone, writer: eu, windows: size.windows });
-  say("deletes at home");
+  log("deletes at home");
   const deleteRatio = await compareDeletes(eu, alone, size.deletes);
-  say("invalidations");
+  log("invalidations");
   const invalidationMs = await measureInvalidations(eu, [us, ap], size.invalidations);
-  say("a region is cut off");
-  const refusalMs = await measureRefusals(world, us, size.refusals);
-  say("the home region dies");
-  const homeLost = await loseHome(world, eu, us);
+  log("a region is cut off");
+  const refusalMs = await measureRefusals(multi, us, size.refusals);
+  log("the home region dies");
+  const homeLost = await loseHome(multi, eu, us);
 
-  const figures = { ...reads, invalidationMs, deleteRatio, homeLost, refusalMs };
-  return { versions: { holdfast: holdfastVersion() }, text: tableOf(figures), record: figures };
+  const metrics = { ...reads, invalidationMs, deleteRatio, homeLost, refusalMs };
+  return { versions: { holdfast: holdfastVersion() }, text: tableOf(metrics), record: metrics };
 }
 
 /** Alternates between remote reads and the single-region baseline, so that noise affects both. */
@@ -73,9 +77,9 @@ async function measureReads(parts: {
     for (const client of far) {
       const reading = client.call("read", { keys, ms: windowMs });
       await writer.call("write", { keys: changed, value: `v${turn}` });
-      const { times, local: answered, failed } = await reading;
+      const { times, local: localReads, failed } = await reading;
       near.push(...times);
-      local += answered;
+      local += localReads;
       all += times.length + failed;
       const compared = alone.call("read", { keys, ms: windowMs });
       await writer.call("write", { keys: changed, value: `w${turn}` });
@@ -118,30 +122,30 @@ async function measureInvalidations(eu: RegionClient, far: readonly RegionClient
     const { startedAt } = await eu.call("remove", { keys: [key] });
     times.push(Math.max(...(await Promise.all(gone))) - startedAt);
   }
-  const way = Math.max(...far.map(({ region }) => oneWayMs(home, region)));
-  return { p50: rounded(median(times)), p99: rounded(quantile(times, 0.99)), oneWayMs: way };
+  const longestMs = Math.max(...far.map(({ region }) => oneWayMs(home, region)));
+  return { p50: rounded(median(times)), p99: rounded(quantile(times, 0.99)), oneWayMs: longestMs };
 }
 
 /** Measures from when the region detects the partition. */
-async function measureRefusals(world: RegionCluster, us: RegionClient, count: number) {
-  world.setCut("us", true);
+async function measureRefusals(multi: RegionCluster, us: RegionClient, count: number) {
+  multi.setCut("us", true);
   const cutAt = performance.now();
-  await world.untilRejecting(us);
+  await multi.untilRejecting(us);
   const knownAfterMs = Math.round(performance.now() - cutAt);
   const { times, stored } = await us.call("tryWrites", { count });
-  world.setCut("us", false);
+  multi.setCut("us", false);
   return { p99: rounded(quantile(times, 0.99)), knownAfterMs, stored };
 }
 
-async function loseHome(world: RegionCluster, eu: RegionClient, us: RegionClient) {
-  await world.settle(home, "region");
+async function loseHome(multi: RegionCluster, eu: RegionClient, us: RegionClient) {
+  await multi.settle(home, "region");
   const wanted = Array.from({ length: 500 }, (_, at) => `kept-${at}`);
   const acked = await eu.call("write", { keys: wanted, value: "kept" });
   const killedAt = performance.timeOrigin + performance.now();
-  world.kill(home);
+  multi.kill(home);
   const ms = (await us.call("awaitWrites", { keys: oneOfEachShard() })) - killedAt;
-  const kept = await us.call("count", { keys: acked, value: "kept" });
-  return { ms: Math.round(ms), lostAcked: acked.length - kept, acked: acked.length };
+  const survived = await us.call("count", { keys: acked, value: "kept" });
+  return { ms: Math.round(ms), lostAcked: acked.length - survived, acked: acked.length };
 }
 
 /** One key per shard, assuming that the slots are divided evenly. */
@@ -155,7 +159,7 @@ function oneOfEachShard(): string[] {
   return [...byNumber.values()];
 }
 
-type Figures = {
+type Metrics = {
   readonly localReadShare: number;
   readonly readP99Ratio: number;
   readonly invalidationMs: { readonly p99: number; readonly oneWayMs: number };
@@ -164,9 +168,9 @@ type Figures = {
   readonly refusalMs: { readonly p99: number };
 };
 
-function tableOf(figures: Figures): string {
+function tableOf(metrics: Metrics): string {
   const { localReadShare, readP99Ratio, invalidationMs, deleteRatio, homeLost, refusalMs } =
-    figures;
+    metrics;
   const targetMs = invalidationMs.oneWayMs + 20;
   const rows: readonly (readonly [string, number, string, boolean])[] = [
     ["reads answered in the region", localReadShare, "≥ 0.99", localReadShare >= 0.99],

@@ -13,7 +13,7 @@ import { memberOf } from "../../../src/control/state/registry.js";
 import { shardMapOf } from "../../../src/control/state/shard-map-view.js";
 import { stateHash } from "../../../src/control/state/state-hash.js";
 import { cache } from "../../../src/gen/messages.js";
-import { spokenVersions } from "../../../src/model/cluster-version.js";
+import { supportedVersions } from "../../../src/model/cluster-version.js";
 import {
   clusterId,
   type Epoch,
@@ -55,7 +55,7 @@ export class LargeCluster {
   constructor({ nodes, shards, regions }: ClusterSize) {
     const settings = { ...settingsForLease(leaseMs), home: regions > 1 ? regionName(0) : "" };
     this.#apply({ kind: "bootstrap", clusterId: clusterId("c"), settings, shardCount: shards });
-    this.#state = { ...this.#state, clusterVersion: spokenVersions.newest };
+    this.#state = { ...this.#state, clusterVersion: supportedVersions.newest };
     for (let at = 0; at < nodes; at++) this.#register(nodeId(`n${at}`), regionName(at % regions));
     this.#spreadOver(regions);
     this.#coordinator = new Coordinator({ expectedNodes: nodes });
@@ -70,10 +70,10 @@ export class LargeCluster {
       this.#now = instant(this.#now + tickMs);
       const heartbeats = [...this.#nodes.values()].flatMap((node) => this.#heartbeat(node) ?? []);
       const from = process.cpuUsage();
-      const answers = this.#lead(heartbeats);
+      const responses = this.#runLeader(heartbeats);
       const { user, system } = process.cpuUsage(from);
       this.#spent += user + system;
-      for (const { to, bytes } of answers) this.#receive(to, bytes);
+      for (const { to, bytes } of responses) this.#receive(to, bytes);
     }
     return (this.#spent - before) / 1000;
   }
@@ -83,8 +83,8 @@ export class LargeCluster {
     const shard = this.#state.shards[(at * 7919) % this.#state.shards.length];
     if (shard?.primary === undefined) throw new Error("unreachable: every shard has a primary");
     const before: Topology = { state: this.#state, map: shardMapOf(this.#state) };
-    const isWhole = shard.inSync.length > 1;
-    const inSync = isWhole ? [shard.primary] : [shard.primary, ...shard.backups];
+    const hasBackup = shard.inSync.length > 1;
+    const inSync = hasBackup ? [shard.primary] : [shard.primary, ...shard.backups];
     const from = performance.now();
     this.#apply({
       kind: "change-in-sync",
@@ -98,8 +98,8 @@ export class LargeCluster {
   }
 
   /** The leader's work in one turn, including decoding and encoding. */
-  #lead(heartbeats: readonly { readonly from: NodeId; readonly bytes: Uint8Array }[]) {
-    const answers: { readonly to: NodeId; readonly bytes: Uint8Array }[] = [];
+  #runLeader(heartbeats: readonly { readonly from: NodeId; readonly bytes: Uint8Array }[]) {
+    const responses: { readonly to: NodeId; readonly bytes: Uint8Array }[] = [];
     const settle = (): void => {
       for (;;) {
         const ready = this.#coordinator.ready();
@@ -110,7 +110,7 @@ export class LargeCluster {
           this.#coordinator.proposalDone(token, result, this.#now);
         }
         for (const { to, message } of ready.messages) {
-          answers.push({ to, bytes: encodeLeaseMessage(message) });
+          responses.push({ to, bytes: encodeLeaseMessage(message) });
         }
         const index = this.#state.appliedIndex as LogIndex;
         for (const token of ready.readIndex) {
@@ -124,7 +124,7 @@ export class LargeCluster {
       this.#coordinator.receive(from, decodeLeaseMessage(bytes), this.#now);
       settle();
     }
-    return answers;
+    return responses;
   }
 
   #heartbeat({ member, holder, led }: Node) {

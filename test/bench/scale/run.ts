@@ -3,7 +3,7 @@
 // only its own work is counted.
 
 import { table } from "../../../cli/output/table.js";
-import { type BenchOptions, type BenchResult, runBench, say } from "../../support/command-line.js";
+import { type BenchOptions, type BenchResult, log, runBench } from "../../support/command-line.js";
 import { holdfastVersion } from "../../support/machine.js";
 import { median, rounded } from "../../support/samples.js";
 import { LargeCluster } from "./cluster.js";
@@ -56,14 +56,14 @@ function measured(size: (typeof sizes)[number], regions: number, options: BenchO
     deltaBytes: median(deltas.map(({ bytes }) => bytes)),
   };
   const where = regions === 1 ? "" : ` in ${regions} regions`;
-  say(
+  log(
     `${size.nodes} nodes${where}, ${size.shards} shards: ${row.heartbeatMs} ms, ${row.deltaUs} µs`,
   );
   return row;
 }
 
 /** One table of rows, and how the costs grow. */
-function grown(regions: number, options: BenchOptions) {
+function measureGrowth(regions: number, options: BenchOptions) {
   const rows = sizes.map((size) => measured(size, regions, options));
   const exponents = {
     heartbeat: exponentOf(rows.map((row) => [row.shards, row.heartbeatMs])),
@@ -92,7 +92,7 @@ function grown(regions: number, options: BenchOptions) {
 }
 
 async function bench(options: BenchOptions): Promise<BenchResult> {
-  const [single, spread] = spreads.map((regions) => grown(regions, options));
+  const [single, spread] = spreads.map((regions) => measureGrowth(regions, options));
   if (single === undefined || spread === undefined) throw new Error("unreachable: two spreads");
   const head =
     "The leader's processor time for heartbeats, and that of a node with a client for one change";

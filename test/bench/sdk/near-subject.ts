@@ -69,8 +69,8 @@ async function run(subject: Subject, { ms, awaited }: NearLoad): Promise<NearRes
     while (now - since < sliceMs) {
       for (let count = 0; count < readsPerClockCheck; count++) {
         at = (at * 7 + 13) % keyCount;
-        const answer = subject.get(keys[at] ?? "");
-        if (awaited) await answer;
+        const result = subject.get(keys[at] ?? "");
+        if (awaited) await result;
       }
       reads += readsPerClockCheck;
       now = performance.now();

@@ -1,11 +1,11 @@
 // The near cache part of bench:sdk: compares its hits with lru-cache's get.
 
 import { BenchCluster } from "../../support/cluster.js";
-import { type BenchOptions, say, type TimeBudget } from "../../support/command-line.js";
+import { type BenchOptions, log, type TimeBudget } from "../../support/command-line.js";
 import { median, rounded } from "../../support/samples.js";
 import { Subprocess } from "../../support/subprocess.js";
 import type { NearApi, NearLoad, NearSubjectKind } from "./near-subject.js";
-import { Together } from "./process.js";
+import { ResourceStack } from "./process.js";
 
 /** A reader, and the result of each of its runs. */
 export type NearRow = {
@@ -20,14 +20,14 @@ export async function measureNear(
   { runs, ms }: { readonly runs: number; readonly ms: number },
   budget: TimeBudget,
 ): Promise<NearRow[]> {
-  say("near: hits beside lru-cache");
+  log("near: hits beside lru-cache");
   await using cluster = await BenchCluster.start({ nodes: 1, basePort: options.basePort });
   // A full run outlasts the default near cache TTL of a minute, after which values would be read
   // from the node again.
   const { admin } = cluster.client;
   const { index } = await admin.setNamespace("default", { near_max_ttl_ms: "1h" });
   await admin.waitEffective("default", index);
-  await using subjects = new Together();
+  await using subjects = new ResourceStack();
   const rows: [Subprocess<NearApi>, NearRow][] = [];
   for (const kind of ["near", "lru-cache"] as const) {
     const program = "test/bench/sdk/near-subject.ts";

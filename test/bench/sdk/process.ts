@@ -15,7 +15,7 @@ export function startSubject(
 }
 
 /** Resources that are disposed together, in reverse order. */
-export class Together implements AsyncDisposable {
+export class ResourceStack implements AsyncDisposable {
   readonly #all: AsyncDisposable[] = [];
 
   /** Adds a resource and returns it. */

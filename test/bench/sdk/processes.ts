@@ -13,20 +13,20 @@ import { connect } from "../../../src/sdk/index.js";
 import {
   type BenchOptions,
   type BenchResult,
+  log,
   removeOnExit,
-  say,
   type TimeBudget,
 } from "../../support/command-line.js";
 import { holdfastVersion, home } from "../../support/machine.js";
 import { median, rounded } from "../../support/samples.js";
-import { type SubjectProcess, startSubject, Together } from "./process.js";
+import { ResourceStack, type SubjectProcess, startSubject } from "./process.js";
 import type { Load } from "./subject.js";
 
 const inFlight = 512;
 const warmUpMs = 2000;
 /** The port offset of the multi-process server. */
 const otherOffset = 30;
-const wholeMsMax = 180_000;
+const readyMsMax = 180_000;
 
 /** The nodes that one `holdfast` runs on this machine, and the applications that read from them. */
 class Side implements AsyncDisposable {
@@ -50,7 +50,7 @@ class Side implements AsyncDisposable {
     });
     process.once("exit", () => program.kill("SIGKILL"));
     const side = new Side(program);
-    await untilWhole(address, processes);
+    await untilHealthy(address, processes);
     for (let at = 0; at < applications; at++) {
       side.applications.push(await startSubject("holdfast", address));
     }
@@ -71,14 +71,15 @@ class Side implements AsyncDisposable {
   }
 }
 
-async function untilWhole(address: string, processes: number): Promise<void> {
-  const client = await connect({ endpoints: [address], timeoutMs: wholeMsMax });
+async function untilHealthy(address: string, processes: number): Promise<void> {
+  const client = await connect({ endpoints: [address], timeoutMs: readyMsMax });
   try {
-    for (const deadline = performance.now() + wholeMsMax; ; await delay(50)) {
+    for (const deadline = performance.now() + readyMsMax; ; await delay(50)) {
       const { nodes, shards } = await client.admin.status();
       const { total, serving, underReplicated } = shards;
-      const isWhole = total > 0 && serving === total && (processes === 1 || underReplicated === 0);
-      if (isWhole && nodes.length === processes) return;
+      const isHealthy =
+        total > 0 && serving === total && (processes === 1 || underReplicated === 0);
+      if (isHealthy && nodes.length === processes) return;
       if (performance.now() > deadline) throw new Error(`${processes} nodes are not whole`);
     }
   } finally {
@@ -92,8 +93,8 @@ export async function benchProcesses(
   budget: TimeBudget,
 ): Promise<BenchResult> {
   const { processes, basePort } = options;
-  say(`gets: ${processes} processes, and one`);
-  await using all = new Together();
+  log(`gets: ${processes} processes, and one`);
+  await using all = new ResourceStack();
   const one = all.use(await Side.start(1, processes, basePort));
   const several = all.use(await Side.start(processes, processes, basePort + otherOffset));
   const rates = { one: [] as number[], several: [] as number[] };

@@ -29,7 +29,7 @@ export const targets = {
   nearVsLruCache: 0.5,
 };
 /** Lower is better for times, and higher for throughput. */
-const areTimes: ReadonlySet<string> = new Set(["p50At1", "p50At1VsEcho"]);
+const latencyTargets: ReadonlySet<string> = new Set(["p50At1", "p50At1VsEcho"]);
 
 const opsOf = ({ runs }: Row): number => median(runs.map((run) => run.opsPerSecond));
 const p50Of = ({ runs }: Row): number => median(runs.map((run) => run.p50Us));
@@ -119,7 +119,7 @@ function rowLines(rows: readonly Row[]): string[] {
     if (runs.length === 0) return [[kind, load.operation, load.inFlight, notMeasured, "", "", 0]];
     const p50 = load.inFlight === 1 ? p50Of(row) : "";
     const ops = Math.round(opsOf(row));
-    return [[kind, load.operation, load.inFlight, ops, p50, processorText(row), runs.length]];
+    return [[kind, load.operation, load.inFlight, ops, p50, cpuText(row), runs.length]];
   });
   const heads = ["IN FLIGHT", "OPS/S", "P50 µs", "CPU µs/OP", "RUNS"].map(right);
   if (cells.length === 0) return [];
@@ -127,7 +127,7 @@ function rowLines(rows: readonly Row[]): string[] {
 }
 
 /** The primary's, the backup's and the client's CPU time of an operation. */
-function processorText({ processorUs: times }: Row): string {
+function cpuText({ processorUs: times }: Row): string {
   const parts = (times[0] ?? []).map((_, at) => median(times.map((run) => run[at] ?? 0)));
   return parts.map((us) => us.toFixed(1)).join(" + ");
 }
@@ -145,7 +145,7 @@ function nearLines(rows: readonly NearRow[]): string[] {
 function ratioLines(ratios: Record<keyof typeof targets, number | null>): string[] {
   const cells = Object.entries(targets).map(([name, target]) => {
     const ratio = ratios[name as keyof typeof targets];
-    const isTime = areTimes.has(name);
+    const isTime = latencyTargets.has(name);
     const met = ratio === null ? "" : (isTime ? ratio <= target : ratio >= target) ? "yes" : "NO";
     return [name, ratio ?? notMeasured, `${isTime ? "≤" : "≥"} ${target}`, met];
   });

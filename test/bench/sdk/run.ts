@@ -10,15 +10,15 @@ import { BenchCluster } from "../../support/cluster.js";
 import {
   type BenchOptions,
   type BenchResult,
+  log,
   runBench,
-  say,
   type TimeBudget,
 } from "../../support/command-line.js";
-import { holdfastVersion, home, processorUsOfThreads } from "../../support/machine.js";
+import { holdfastVersion, home, processCpuUs } from "../../support/machine.js";
 import { RedisProcess, redisVersion } from "../../support/redis-server.js";
 import { Subprocess } from "../../support/subprocess.js";
 import { measureNear, nearRatio } from "./near.js";
-import { type SubjectProcess, startSubject, Together } from "./process.js";
+import { ResourceStack, type SubjectProcess, startSubject } from "./process.js";
 import { benchProcesses } from "./processes.js";
 import { cpuRatiosOf, type Row, ratiosOf, reportText, targets } from "./report.js";
 import type { Load, SubjectKind } from "./subject.js";
@@ -72,10 +72,10 @@ async function measureGets(
   hasRedis: boolean,
   budget: TimeBudget,
 ): Promise<Row[]> {
-  say("gets: one node, one Redis, one echo");
+  log("gets: one node, one Redis, one echo");
   await using cluster = await BenchCluster.start({ nodes: 1, basePort: options.basePort });
-  await evictNothing(cluster);
-  await using subjects = new Together();
+  await disableEviction(cluster);
+  await using subjects = new ResourceStack();
   const echoAddress = `127.0.0.1:${options.basePort + echoOffset}`;
   subjects.use(await Subprocess.start("test/bench/sdk/echo.ts", { args: [echoAddress] }));
   const redisPort = options.basePort + redisOffset;
@@ -107,11 +107,11 @@ async function measureSets(
   hasRedis: boolean,
   budget: TimeBudget,
 ): Promise<Row[]> {
-  say("sets: one primary and one backup each");
+  log("sets: one primary and one backup each");
   await using cluster = await BenchCluster.start({ nodes: 2, basePort: options.basePort });
-  await cluster.letLead("n1", (await cluster.client.admin.shards()).length);
-  await evictNothing(cluster);
-  await using subjects = new Together();
+  await cluster.assignPrimaries("n1", (await cluster.client.admin.shards()).length);
+  await disableEviction(cluster);
+  await using subjects = new ResourceStack();
   const redisPort = options.basePort + redisOffset;
   const redisPids: number[] = [];
   if (hasRedis) {
@@ -143,7 +143,7 @@ const pidsOf = (cluster: BenchCluster, ids: readonly string[]): number[] =>
 /**
  * By default Redis neither evicts nor maintains an eviction order. Configure the namespace alike.
  */
-async function evictNothing({ client: { admin } }: BenchCluster): Promise<void> {
+async function disableEviction({ client: { admin } }: BenchCluster): Promise<void> {
   const { index } = await admin.setNamespace("default", { eviction: "none" });
   await admin.waitEffective("default", index);
 }
@@ -175,13 +175,11 @@ async function alternate(
 
 async function measure(subject: SubjectProcess, row: Row): Promise<void> {
   const pids = [...row.servers, subject.pid];
-  const before = pids.map(processorUsOfThreads);
+  const before = pids.map(processCpuUs);
   const result = await subject.call("run", row.load);
   const operations = (result.opsPerSecond * row.load.ms) / 1000;
   row.runs.push(result);
-  row.processorUs.push(
-    pids.map((pid, at) => (processorUsOfThreads(pid) - (before[at] ?? 0)) / operations),
-  );
+  row.processorUs.push(pids.map((pid, at) => (processCpuUs(pid) - (before[at] ?? 0)) / operations));
 }
 
 runBench("bench:sdk", bench, ["gets", "sets", "near"]);

@@ -84,11 +84,11 @@ function echo(address: string): Subject {
   const asIs = (bytes: Buffer): Buffer => bytes;
   const client = new Client(address, credentials.createInsecure());
   const stream = client.makeBidiStreamRequest(echoPath, asIs, asIs);
-  let answered: (length: number) => void = () => {};
-  stream.on("data", (data: Buffer) => answered(data.length));
+  let onReply: (length: number) => void = () => {};
+  stream.on("data", (data: Buffer) => onReply(data.length));
   const get = () =>
     new Promise<number>((resolve) => {
-      answered = resolve;
+      onReply = resolve;
       stream.write(value);
     });
   return { get, set: get };

@@ -6,12 +6,12 @@ import { BenchCluster } from "../../support/cluster.js";
 import {
   type BenchOptions,
   type BenchResult,
-  say,
+  log,
   type TimeBudget,
 } from "../../support/command-line.js";
-import { holdfastVersion, processorUsOfThreads } from "../../support/machine.js";
+import { holdfastVersion, processCpuUs } from "../../support/machine.js";
 import { median, rounded } from "../../support/samples.js";
-import { type SubjectProcess, startSubject, Together } from "./process.js";
+import { ResourceStack, type SubjectProcess, startSubject } from "./process.js";
 import type { Load } from "./subject.js";
 
 /** TLS may cost at most a quarter of the get throughput with 512 in flight. */
@@ -29,9 +29,9 @@ type Measurement = { readonly ops: number; readonly cpuUs: number };
 
 /** Generates load, and returns the throughput and the CPU time per operation on both sides. */
 async function measured({ client, pids }: Side, load: Load): Promise<Measurement> {
-  const before = pids.map((pid) => processorUsOfThreads(pid) ?? 0);
+  const before = pids.map((pid) => processCpuUs(pid) ?? 0);
   const { opsPerSecond: ops } = await client.call("run", load);
-  const spent = pids.map((pid, at) => (processorUsOfThreads(pid) ?? 0) - (before[at] ?? 0));
+  const spent = pids.map((pid, at) => (processCpuUs(pid) ?? 0) - (before[at] ?? 0));
   const operations = (ops * load.ms) / 1000;
   return { ops, cpuUs: spent.reduce((sum, one) => sum + one, 0) / operations };
 }
@@ -41,8 +41,8 @@ export async function benchTls(
   { runs, ms }: { readonly runs: number; readonly ms: number },
   budget: TimeBudget,
 ): Promise<BenchResult> {
-  say("gets: one node with TLS, one without");
-  await using all = new Together();
+  log("gets: one node with TLS, one without");
+  await using all = new ResourceStack();
   const start = async (secure: boolean): Promise<Side> => {
     const basePort = options.basePort + (secure ? secureOffset : 0);
     const cluster = all.use(await BenchCluster.start({ nodes: 1, basePort, secure, leaseMs }));

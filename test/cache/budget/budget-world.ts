@@ -35,11 +35,11 @@ export class World {
     for (const store of this.stores) {
       this.log(store, { kind: "epoch", epoch: epoch(1) });
       this.configure(store, config, part);
-      this.become(store.shard, "primary");
+      this.setRole(store.shard, "primary");
     }
   }
 
-  become(at: number, role: "primary" | "released" | "backup"): void {
+  setRole(at: number, role: "primary" | "released" | "backup"): void {
     this.#store(at).setPrimary(role !== "backup", role === "released");
     this.roles[at] = role;
     if (role === "primary") this.#leading.add(at);
@@ -91,7 +91,7 @@ export class World {
   }
 
   /** Applies a set that the shard's primary on another node has logged. */
-  copy(at: number, key: string, bytes: number): void {
+  replicate(at: number, key: string, bytes: number): void {
     const store = this.#store(at);
     this.log(store, {
       kind: "set",
@@ -137,12 +137,12 @@ export class World {
       shareBytes = 0,
       shareItems = 0,
     } = this.#store(at).configOf(namespace) ?? {};
-    this.become(at, "released");
+    this.setRole(at, "released");
     this.stores.push(...this.engine.fork(shardId(at), kept, [{ shard: added, slots: rest }]));
     this.#last.set(added, this.#last.get(at) ?? 0);
     for (const half of [at, added]) {
       const shares = { shareBytes: shareBytes / 2, shareItems: shareItems / 2 };
-      this.become(half, "primary");
+      this.setRole(half, "primary");
       const settings = { ...shares, config: { ...config, ...changes }, version: ++this.#version };
       this.log(this.#store(half), configRecord(settings));
     }
@@ -152,14 +152,14 @@ export class World {
   /** Merges the first two shards into the first. */
   merge(config: Partial<NamespaceConfig>): void {
     const parts = [0, 1].map((at) => {
-      this.become(at, "released");
+      this.setRole(at, "released");
       return { shard: shardId(at), slots: this.slotsOf(at), behindMs: 0, lost: [] };
     });
     const last = sequence(Math.max(...this.#last.values()));
     const merged = this.engine.merge(shardId(0), parts, { last, time: now });
     this.stores[0] = merged;
     this.#last.set(0, last);
-    this.become(0, "primary");
+    this.setRole(0, "primary");
     this.configure(merged, config, 2);
   }
 
@@ -186,7 +186,7 @@ export class World {
     return this.#store(at).read(namespace, utf8(key), now, new ReadResult());
   }
 
-  held(at?: number): { items: number; bytes: number } {
+  usage(at?: number): { items: number; bytes: number } {
     const sum = { items: 0, bytes: 0 };
     for (const store of at === undefined ? this.stores : [this.#store(at)]) {
       store.checkInvariants();

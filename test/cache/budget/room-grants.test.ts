@@ -10,21 +10,21 @@ import type { Shard } from "../../../src/model/shard-map.js";
 const capacity = 1_000_000;
 const stepMs = 25;
 const memberOf = (name: string) => ({ node: nodeId(name), incarnation: incarnation(1) });
-const far = memberOf("far");
+const backup = memberOf("far");
 
 /** Three primaries with a backup on one node. The first uses all the memory that it is granted. */
-function fill(roundTripMs: number): { readonly bytes: number; readonly wasSilent: boolean } {
+function fill(roundTripMs: number): { readonly bytes: number; readonly wasUnresponsive: boolean } {
   let now = instant(0);
   const inFlight: { readonly at: number; readonly deliver: () => void }[] = [];
   const post = (deliver: () => void) => inFlight.push({ at: now + roundTripMs / 2, deliver });
   const receivers = new Map<NodeId, RoomAccounts>();
-  const grants = new RoomGrants(far, (to, grant) => {
-    post(() => receivers.get(to)?.receive(far.node, grant));
+  const grants = new RoomGrants(backup, (to, grant) => {
+    post(() => receivers.get(to)?.receive(backup.node, grant));
   });
   const primaries = ["a", "b", "c"].map((name, at) => {
     const [self, shard] = [memberOf(name), shardId(at)];
     const accounts = new RoomAccounts(self, (to, report) => {
-      if (to === far.node) post(() => grants.receive(self.node, report, now));
+      if (to === backup.node) post(() => grants.receive(self.node, report, now));
     });
     receivers.set(self.node, accounts);
     const charged: RoomAccount[] = [];
@@ -32,20 +32,20 @@ function fill(roundTripMs: number): { readonly bytes: number; readonly wasSilent
       const bytes = charged[0]?.grown ?? 0;
       return { bytes, pool: { bytes, hot: 0 }, fixed: { bytes: 0, hot: 0 }, poolPinned: 0 };
     };
-    const record = { primary: self, backups: [far], joining: [] } as unknown as Shard;
+    const record = { primary: self, backups: [backup], joining: [] } as unknown as Shard;
     const chargeTo = (given: readonly RoomAccount[]) => void charged.push(...given);
     accounts.configure([{ record, store: { shard, usage, chargeTo } }]);
     return { self, shard, accounts, usage, account: charged[0] as RoomAccount };
   });
   const writer = primaries[0]?.account as RoomAccount;
-  let wasSilent = false;
+  let wasUnresponsive = false;
   for (; now < 30_000; now = instant(now + stepMs)) {
     while ((inFlight[0]?.at ?? Number.POSITIVE_INFINITY) <= now) inFlight.shift()?.deliver();
     if (now > 2000) writer.grown += Math.max(0, Math.min(2000, writer.room));
     for (const { accounts, account } of primaries) {
       accounts.tick(now);
       accounts.settle(now);
-      wasSilent ||= account.isUnresponsive;
+      wasUnresponsive ||= account.isUnresponsive;
     }
     const replicas = primaries.map(({ self, shard, usage }) => {
       const state = { usage: usage(), isComplete: true };
@@ -53,14 +53,14 @@ function fill(roundTripMs: number): { readonly bytes: number; readonly wasSilent
     });
     grants.settle({ capacity, bytesHere: writer.grown, replicas }, now);
   }
-  return { bytes: writer.grown, wasSilent };
+  return { bytes: writer.grown, wasUnresponsive };
 }
 
 it.each([50, 300, 450])(
   "reassigns idle primaries' memory to a busy one at %i ms round-trip time",
   (ms) => {
-    const { bytes, wasSilent } = fill(ms);
-    expect(wasSilent).toBe(false);
+    const { bytes, wasUnresponsive } = fill(ms);
+    expect(wasUnresponsive).toBe(false);
     expect(bytes).toBeGreaterThan(0.85 * capacity);
     expect(bytes).toBeLessThanOrEqual(0.9 * capacity);
   },
@@ -72,10 +72,16 @@ it.each([
 ])("stops exchanging messages about memory that cannot be freed: %s", (_, bytes, problem) => {
   const [now, shard] = [instant(0), shardId(0)];
   const usage = { bytes, pool: { bytes, hot: 0 }, fixed: { bytes: 0, hot: 0 }, poolPinned: 0 };
-  const replicas = [{ shard, primary: far.node, usage, isComplete: true, slots: 1, reserved: 0 }];
-  const accounts = new RoomAccounts(far, (_to, report) => grants.receive(far.node, report, now));
-  const grants: RoomGrants = new RoomGrants(far, (_to, grant) => accounts.receive(far.node, grant));
-  const record = { primary: far, backups: [], joining: [] } as unknown as Shard;
+  const replicas = [
+    { shard, primary: backup.node, usage, isComplete: true, slots: 1, reserved: 0 },
+  ];
+  const accounts = new RoomAccounts(backup, (_to, report) =>
+    grants.receive(backup.node, report, now),
+  );
+  const grants: RoomGrants = new RoomGrants(backup, (_to, grant) =>
+    accounts.receive(backup.node, grant),
+  );
+  const record = { primary: backup, backups: [], joining: [] } as unknown as Shard;
   const charged: RoomAccount[] = [];
   const chargeTo = (given: readonly RoomAccount[]) => void charged.push(...given);
   accounts.configure([{ record, store: { shard, usage: () => usage, chargeTo } }]);

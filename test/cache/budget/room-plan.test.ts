@@ -109,9 +109,9 @@ it("regrants memory only after a report confirms the lower limit", () => {
     grants.settle({ capacity, bytesHere: 600_000, replicas }, instant(0));
     return last.get(node);
   };
-  const whole = report("n0", 0);
-  expect([whole?.terms.limit, report("n1", 0)?.terms.limit]).toEqual([300_000, 0]);
-  const lower = report("n0", whole?.number ?? 0);
+  const initial = report("n0", 0);
+  expect([initial?.terms.limit, report("n1", 0)?.terms.limit]).toEqual([300_000, 0]);
+  const lower = report("n0", initial?.number ?? 0);
   expect([lower?.terms.limit, last.get("n1")?.terms.limit]).toEqual([150_000, 0]);
   report("n0", lower?.number ?? 0);
   expect(last.get("n1")?.terms.limit).toBe(150_000);

@@ -8,7 +8,7 @@ type Row = { readonly key: string; used: number; uses: number; priority: number 
 const usesMax = 3;
 const aboveMax = 126;
 /** Keys migrated to a new policy on every change. */
-const movedAtOnce = 8;
+const migratedPerStep = 8;
 
 /** One policy's ranking: `lru`, `lfu` with aging, or `none` (as lru, for dead items). */
 class Ranking {
@@ -78,65 +78,65 @@ class Ranking {
 /** A reference model of the eviction order, including during a change of policy. */
 export class NaiveOrder {
   #policy: EvictionPolicy;
-  #reached: EvictionPolicy;
+  #activePolicy: EvictionPolicy;
   #ranking: Ranking;
   /** The previous policy's ranking. Its remaining items are colder than all migrated ones. */
-  #before: Ranking | undefined;
+  #previous: Ranking | undefined;
 
   constructor(policy: EvictionPolicy) {
     this.#policy = policy;
-    this.#reached = policy;
+    this.#activePolicy = policy;
     this.#ranking = new Ranking(policy);
   }
 
   insert(key: string): void {
     this.#ranking.add(key);
-    this.#goOver();
+    this.#migrate();
   }
 
   hit(key: string): void {
-    if (this.#before?.has(key)) {
-      const frequency = this.#before.frequency(key);
-      this.#before.remove(key, false);
+    if (this.#previous?.has(key)) {
+      const frequency = this.#previous.frequency(key);
+      this.#previous.remove(key, false);
       this.#ranking.add(key, frequency);
     }
     this.#ranking.hit(key);
-    this.#goOver();
+    this.#migrate();
   }
 
   remove(key: string, evicted: boolean): void {
-    const ranking = this.#before?.has(key) ? this.#before : this.#ranking;
+    const ranking = this.#previous?.has(key) ? this.#previous : this.#ranking;
     ranking.remove(key, evicted);
-    this.#goOver();
+    this.#migrate();
   }
 
   /** The keys in eviction order. */
   keys(): string[] {
-    return [...(this.#before?.keys() ?? []), ...this.#ranking.keys()];
+    return [...(this.#previous?.keys() ?? []), ...this.#ranking.keys()];
   }
 
   switchTo(policy: EvictionPolicy): void {
     this.#policy = policy;
-    if (this.#before === undefined) this.#begin();
+    if (this.#previous === undefined) this.#startMigration();
   }
 
-  #begin(): void {
-    if (this.#policy === this.#reached) return;
-    this.#reached = this.#policy;
-    if (this.#ranking.keys().length > 0) this.#before = this.#ranking;
+  #startMigration(): void {
+    if (this.#policy === this.#activePolicy) return;
+    this.#activePolicy = this.#policy;
+    if (this.#ranking.keys().length > 0) this.#previous = this.#ranking;
     this.#ranking = new Ranking(this.#policy);
   }
 
-  #goOver(): void {
-    const before = this.#before;
+  #migrate(): void {
+    const before = this.#previous;
     if (before === undefined) return;
-    for (const key of before.keys().toReversed().slice(0, movedAtOnce)) {
+    for (const key of before.keys().toReversed().slice(0, migratedPerStep)) {
       const frequency = before.frequency(key);
       before.remove(key, false);
       this.#ranking.addColdest(key, frequency);
     }
     if (before.keys().length > 0) return;
-    this.#before = undefined;
-    this.#begin();
+    this.#previous = undefined;
+    this.#startMigration();
   }
 }

@@ -9,7 +9,7 @@ export class NaiveRanking {
   #clock = 0;
   #age = 0;
   /** Evictions since the age last rose: after many, new items start above it. */
-  #left = 0;
+  #evictionsAtAge = 0;
 
   constructor(byPriority: boolean) {
     this.#byPriority = byPriority;
@@ -18,7 +18,7 @@ export class NaiveRanking {
   request(key: number): void {
     const row = this.#rows.find((one) => one.key === key);
     if (row === undefined) {
-      this.#rows.push({ key, used: ++this.#clock, priority: this.#age + this.#lift });
+      this.#rows.push({ key, used: ++this.#clock, priority: this.#age + this.#boost });
     } else {
       row.used = ++this.#clock;
       row.priority = Math.min(row.priority + 1, this.#age + 126);
@@ -32,12 +32,12 @@ export class NaiveRanking {
     if (!evicted) return;
     // The age rises to the victim's priority, but never above that of a remaining item.
     const age = Math.min(row.priority, ...this.#rows.map((one) => one.priority));
-    this.#left = age === this.#age ? this.#left + 1 : 0;
+    this.#evictionsAtAge = age === this.#age ? this.#evictionsAtAge + 1 : 0;
     this.#age = age;
   }
 
-  get #lift(): number {
-    return this.#left > Math.max(64, this.#rows.length) ? 1 : 0;
+  get #boost(): number {
+    return this.#evictionsAtAge > Math.max(64, this.#rows.length) ? 1 : 0;
   }
 
   /** The keys in eviction order. */

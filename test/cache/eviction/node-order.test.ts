@@ -42,28 +42,28 @@ describe("the node-wide eviction order", () => {
     const run = () => keys("", 6000).filter(() => request(world, 0, `k${random.between(1, 300)}`));
     run();
     expect(run().length).toBeGreaterThan(0.98 * 6000);
-    expect(world.held().items).toBe(1600);
+    expect(world.usage().items).toBe(1600);
   });
 
   it("stores an item larger than the node's share and keeps its shard's few others", () => {
     const world = new World(20, { maxBytes: 12 * mib }, 1 / 3);
     for (const key of keys("k", 100)) world.set(5, key, 4000);
     expect(world.set(5, "large", 8 * mib)).toBe("apply");
-    expect(world.held().items).toBe(101);
+    expect(world.usage().items).toBe(101);
   });
 
   it.each(["released", "backup"] as const)("evicts nothing from a %s replica", (role) => {
     const world = new World(4, { maxItems: 40, eviction: "lru" });
     for (const [at, key] of keys("k", 40).entries()) world.set(at, key, 10);
-    world.become(0, role);
+    world.setRole(0, role);
     for (const key of keys("new", 100)) expect(world.set(1, key, 10)).toBe("apply");
-    expect([world.held(0).items, world.held().items]).toEqual([10, 40]);
+    expect([world.usage(0).items, world.usage().items]).toEqual([10, 40]);
   });
 
   it.each(["released", "backup"] as const)("lets no write wait for a cold %s replica", (role) => {
     const world = new World(2, { maxItems: 20_000, eviction: "lru" });
     for (const at of [0, 1]) for (const key of keys(`${at}:`, 10_000)) world.set(at, key, 10);
-    world.become(0, role);
+    world.setRole(0, role);
     for (const key of keys("new", 200)) {
       expect(world.set(1, key, 10)).toBe("apply");
       expect(world.stores[1]?.stats()[0]?.items).toBeLessThanOrEqual(10_000 + 20_000 / 32);
@@ -73,10 +73,10 @@ describe("the node-wide eviction order", () => {
 
   it.each(policies)("skips dirty items once, not on every write, under %s", (eviction) => {
     const world = new World(4, { maxItems: 12_000, eviction });
-    world.become(0, "backup");
+    world.setRole(0, "backup");
     for (const [at, key] of keys("dirty", 4000).entries()) world.dirty(at, key);
-    for (const [at, key] of keys("k", 8000).entries()) world.copy(at, key, 10);
-    world.become(0, "primary");
+    for (const [at, key] of keys("k", 8000).entries()) world.replicate(at, key, 10);
+    world.setRole(0, "primary");
     const lookups = vi.spyOn(DirtyItems.prototype, "has");
     onTestFinished(() => lookups.mockRestore());
     const costs = keys("new", 2000).map((key, at) => {
@@ -87,7 +87,7 @@ describe("the node-wide eviction order", () => {
     expect(Math.max(...costs)).toBeLessThan(1000);
     expect(costs.reduce((sum, cost) => sum + cost)).toBeLessThan(25_000);
     expect(world.evicted.filter((key) => key.startsWith("dirty"))).toEqual([]);
-    expect(world.held().items).toBe(12_000);
+    expect(world.usage().items).toBe(12_000);
   });
 
   it("skips dirty items across two policy changes", () => {
@@ -99,7 +99,7 @@ describe("the node-wide eviction order", () => {
         for (const store of world.stores) world.configure(store, { maxItems: 1000, eviction });
       }
       for (const key of keys("new", 150)) world.set(0, key, 10);
-      expect(world.held().items).toBe(1000);
+      expect(world.usage().items).toBe(1000);
     }
   });
 
@@ -109,19 +109,19 @@ describe("the node-wide eviction order", () => {
     for (const [at, key] of keys("k", 8000).entries()) world.set(at, key, 10);
     for (const store of world.stores) world.configure(store, { maxItems: 1000, eviction: "lru" });
     for (let turn = 0; turn < 30; turn++) world.settle();
-    expect([world.held().items, world.engine.needsEviction]).toEqual([8000, false]);
+    expect([world.usage().items, world.engine.needsEviction]).toEqual([8000, false]);
     world.clean();
     world.settle();
-    expect(world.held().items).toBe(1000);
+    expect(world.usage().items).toBe(1000);
   });
 
   it.each(["lru", "adaptive"] as const)(
     "spares hot items for a large one, under %s",
     (eviction) => {
       const world = new World(4, { maxBytes: 1_000_000, eviction });
-      for (let at = 0; at < 4; at++) world.become(at, "backup");
-      for (const [at, key] of keys("k", 20_000).entries()) world.copy(at, key, 10);
-      for (let at = 0; at < 4; at++) world.become(at, "primary");
+      for (let at = 0; at < 4; at++) world.setRole(at, "backup");
+      for (const [at, key] of keys("k", 20_000).entries()) world.replicate(at, key, 10);
+      for (let at = 0; at < 4; at++) world.setRole(at, "primary");
       world.settle();
       const hot = [...keys("k", 200, 19_000).entries()];
       const hotKeysCached = () => hot.filter(([at, key]) => world.has(at, key)).length;
@@ -133,10 +133,10 @@ describe("the node-wide eviction order", () => {
 
   it("interleaves a promoted replica's items with the others, coldest first", () => {
     const world = new World(4, { maxItems: 400, eviction: "lru" });
-    world.become(3, "backup");
-    for (const key of keys("copied", 100)) world.copy(3, key, 10);
+    world.setRole(3, "backup");
+    for (const key of keys("copied", 100)) world.replicate(3, key, 10);
     for (const [at, key] of keys("k", 300).entries()) world.set(at % 3, key, 10);
-    world.become(3, "primary");
+    world.setRole(3, "primary");
     expect(world.has(3, "copied0")).toBe(true);
     for (const [at, key] of keys("new", 200).entries()) world.set(at, key, 10);
     const copied = world.evicted.filter((key) => key.startsWith("copied"));
@@ -147,12 +147,12 @@ describe("the node-wide eviction order", () => {
 
   it("evicts no new item right after a promotion", () => {
     const world = new World(8, { maxItems: 400, eviction: "lru" });
-    for (let at = 0; at < 8; at++) world.become(at, "backup");
-    for (const [at, key] of keys("copied", 400).entries()) world.copy(at, key, 10);
-    for (let at = 0; at < 8; at++) world.become(at, "primary");
+    for (let at = 0; at < 8; at++) world.setRole(at, "backup");
+    for (const [at, key] of keys("copied", 400).entries()) world.replicate(at, key, 10);
+    for (let at = 0; at < 8; at++) world.setRole(at, "primary");
     for (const [at, key] of keys("new", 390).entries()) world.set(at, key, 10);
     expect(world.evicted.filter((key) => key.startsWith("new"))).toEqual([]);
-    expect(world.held().items).toBe(400);
+    expect(world.usage().items).toBe(400);
   });
 
   it.each([1, 17, 43])(
@@ -160,10 +160,10 @@ describe("the node-wide eviction order", () => {
     (unused) => {
       const probe = new World(1, {});
       probe.set(0, "k1000", 10);
-      const world = new World(1, { maxBytes: 400 * probe.held().bytes + unused, eviction: "lru" });
-      world.become(0, "backup");
-      for (const key of keys("c", 400, 1000)) world.copy(0, key, 10);
-      world.become(0, "primary");
+      const world = new World(1, { maxBytes: 400 * probe.usage().bytes + unused, eviction: "lru" });
+      world.setRole(0, "backup");
+      for (const key of keys("c", 400, 1000)) world.replicate(0, key, 10);
+      world.setRole(0, "primary");
       for (const key of keys("n", 390, 1000)) world.set(0, key, 10);
       expect(world.evicted).toEqual(keys("c", 390, 1000));
     },
@@ -203,7 +203,7 @@ describe("the node-wide eviction order", () => {
     }
     // Once unused, it is evicted like any other.
     for (const [at, key] of keys("late", 2500).entries()) world.set(1 + (at % 15), key, 60_000);
-    expect(world.held(0).items).toBe(0);
+    expect(world.usage(0).items).toBe(0);
   });
 
   it.each([0, 1, 100])("keeps every item's rank after %i steps of a split", (steps) => {
@@ -227,26 +227,26 @@ describe("the node-wide eviction order", () => {
       maxItems: random.pick([0, 300]),
       eviction: random.pick(policies),
     });
-    let present = config();
-    const world = new World(count, present);
+    let current = config();
+    const world = new World(count, current);
     const changes: ((at: number) => void)[] = [
-      (at) => world.become(at, random.pick(["primary", "primary", "backup", "released"] as const)),
+      (at) => world.setRole(at, random.pick(["primary", "primary", "backup", "released"] as const)),
       () => world.engine.maintain(),
       () => {
-        present = config();
+        current = config();
         for (const store of world.stores) {
           // A released replica logs nothing.
-          if (!world.leads(store.shard)) world.become(store.shard, "backup");
-          world.configure(store, present);
+          if (!world.leads(store.shard)) world.setRole(store.shard, "backup");
+          world.configure(store, current);
         }
       },
       (at) => {
         world.engine.drop(shardId(at));
         const store = world.engine.open(shardId(at));
         world.stores[at] = store;
-        world.become(at, "backup");
+        world.setRole(at, "backup");
         world.log(store, { kind: "epoch", epoch: epoch(1) });
-        world.configure(store, present);
+        world.configure(store, current);
       },
     ];
     for (let step = 0; step < 20_000; step++) {
@@ -254,17 +254,17 @@ describe("the node-wide eviction order", () => {
       const [key, bytes] = [`${at}:${random.between(0, 200)}`, random.pick([5, 50, 700, 3000])];
       if (random.between(0, 40) === 0) random.pick(changes)(at);
       else if (world.roles[at] === "released") continue;
-      else if (!world.leads(at)) world.copy(at, key, bytes);
+      else if (!world.leads(at)) world.replicate(at, key, bytes);
       else if (random.between(0, 2) === 0) world.has(at, key);
       else expect(world.set(at, key, bytes)).toBe("apply");
       if (step % 200 !== 0) continue;
       world.settle();
-      world.held();
+      world.usage();
       const primaryShards = world.stores.filter(({ shard }) => world.leads(shard));
       // A released replica still lends the unused part of its share to the others.
       const lenders = world.stores.filter(({ shard }) => world.roles[shard] !== "backup").length;
-      const held = primaryShards.reduce((sum, { shard }) => sum + world.held(shard).bytes, 0);
-      expect(held).toBeLessThanOrEqual((present.maxBytes * lenders * (1 + 1 / 32)) / count);
+      const held = primaryShards.reduce((sum, { shard }) => sum + world.usage(shard).bytes, 0);
+      expect(held).toBeLessThanOrEqual((current.maxBytes * lenders * (1 + 1 / 32)) / count);
     }
   });
 });

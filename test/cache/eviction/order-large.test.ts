@@ -67,10 +67,10 @@ describe("a large eviction order", () => {
     "with policy %s ranks as if accesses were recorded immediately",
     (policy) => {
       const random = new Random(7);
-      const [late, prompt] = [new TestItems(), new TestItems()];
+      const [deferred, immediate] = [new TestItems(), new TestItems()];
       const orders = [
-        { items: late, order: new LiveOrder(late, policy) },
-        { items: prompt, order: createOrder(policy, prompt) },
+        { items: deferred, order: new LiveOrder(deferred, policy) },
+        { items: immediate, order: createOrder(policy, immediate) },
       ];
       let held: Handle[] = [];
       const add = (hash: number) => {

@@ -8,11 +8,11 @@ import {
   invalidateRequest,
   setRequest,
 } from "../requests.js";
-import { type LoneOptions, SingleShard } from "../single-shard.js";
+import { SingleShard, type SingleShardOptions } from "../single-shard.js";
 
 const tagged = (key: string, ...tags: string[]) => setRequest(key, "v", { tags });
 
-function shard(options: LoneOptions = {}) {
+function shard(options: SingleShardOptions = {}) {
   return new SingleShard({ limits: { tagStampsMax: 3 }, ...options });
 }
 
@@ -94,7 +94,7 @@ describe("a late fill", () => {
     expect(primary.evaluate(setRequest("a", "x", { loadStamp: loadStart }))).toMatchObject({
       status: "CONDITION_NOT_MET",
       version: 0,
-      reveals: deleted,
+      dependsOn: deleted,
       insync: true,
     });
     primary.send(setRequest("a", "v"));

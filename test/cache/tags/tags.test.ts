@@ -4,13 +4,13 @@ import { utf8 } from "../../../src/base/bytes.js";
 import { sequence, shardId, shardTime, slot } from "../../../src/model/ids.js";
 import { limits } from "../../../src/model/limits.js";
 import { firstEpoch, invalidateRequest, setRequest } from "../requests.js";
-import { type LoneOptions, SingleShard } from "../single-shard.js";
+import { SingleShard, type SingleShardOptions } from "../single-shard.js";
 
 const tagged = (key: string, ...tags: string[]) => setRequest(key, "v", { tags });
 
 /** Retains three tags, unless correctness requires more. */
 class Shard extends SingleShard {
-  constructor(options: LoneOptions = {}) {
+  constructor(options: SingleShardOptions = {}) {
     super({ limits: { tagsRememberedMax: 3 }, ...options });
   }
 

@@ -102,7 +102,7 @@ describe("a condition", () => {
       kind: "answer",
       status: "CONDITION_NOT_MET",
       version,
-      reveals: version,
+      dependsOn: version,
     });
     expect(attempt(primary, { kind: "if-present" }).kind).toBe("apply");
     primary.send(setRequest("k", "old", { ttl: 10 }));
@@ -176,15 +176,15 @@ describe("the write concern", () => {
     expect(isInsync(primary, ifAbsent)).toBe(false);
     primary.send(setRequest("a", "v", { writeConcern: "insync" }));
     const version = primary.last;
-    expect(primary.evaluate(ifAbsent)).toMatchObject({ insync: true, reveals: version });
+    expect(primary.evaluate(ifAbsent)).toMatchObject({ insync: true, dependsOn: version });
     primary.send(deleteRequest("a"));
     const deleted = primary.last;
     const ifPresent = setRequest("a", "v", { condition: { kind: "if-present" } });
-    expect(primary.evaluate(ifPresent)).toMatchObject({ insync: true, reveals: deleted });
+    expect(primary.evaluate(ifPresent)).toMatchObject({ insync: true, dependsOn: deleted });
     expect(primary.evaluate(touchRequest("a"))).toMatchObject({
       status: "MISS",
       insync: true,
-      reveals: deleted,
+      dependsOn: deleted,
     });
   });
 });
@@ -198,10 +198,10 @@ describe("a read", () => {
       version: primary.last,
       expiresAt: 1050,
       writtenAt: 1000,
-      reveals: 0,
+      dependsOn: 0,
     });
     primary.send(setRequest("b", "v", { writeConcern: "insync" }));
-    expect(primary.read("b")?.reveals).toBe(primary.last);
+    expect(primary.read("b")?.dependsOn).toBe(primary.last);
   });
 
   it("misses from the exact millisecond of expiry, without writing a record", () => {

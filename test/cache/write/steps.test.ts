@@ -7,7 +7,7 @@ import { namespaceId, sequence, shardTime } from "../../../src/model/ids.js";
 import type { Evaluation } from "../../../src/model/shard-store.js";
 import { payloadBytes, type StepProgram } from "../../../src/model/step.js";
 import { identityOf, setRequest } from "../requests.js";
-import { type LoneOptions, SingleShard } from "../single-shard.js";
+import { SingleShard, type SingleShardOptions } from "../single-shard.js";
 import { textSteps } from "../text-steps.js";
 
 function step(command: string, more: Partial<StepRequest> = {}): StepRequest {
@@ -15,7 +15,8 @@ function step(command: string, more: Partial<StepRequest> = {}): StepRequest {
   return { kind: "step", namespace: "n", key: utf8("{k}"), call: utf8(command), ...rest };
 }
 
-const shardWith = (options: LoneOptions = {}) => new SingleShard({ steps: textSteps, ...options });
+const shardWith = (options: SingleShardOptions = {}) =>
+  new SingleShard({ steps: textSteps, ...options });
 
 /** The result or error code of an atomic operation. */
 function outcomeOf(evaluation: Evaluation): string {

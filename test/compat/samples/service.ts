@@ -139,7 +139,9 @@ const shard = {
   address: "10.0.0.2:7401",
 };
 const stale = new CacheError("STALE_EPOCH", "shard 300 has moved", { outcome: "refused" });
-const unclear = new CacheError("INDETERMINATE", "no copy answered", { outcome: "indeterminate" });
+const indeterminate = new CacheError("INDETERMINATE", "no copy answered", {
+  outcome: "indeterminate",
+});
 const errors = {
   "refused with the shard": { ok: false, error: stale, shard },
   "refused with a shard without primary": {
@@ -147,7 +149,7 @@ const errors = {
     error: stale,
     shard: { ...shard, primary: undefined, address: "" },
   },
-  indeterminate: { ok: false, error: unclear, shard: undefined },
+  indeterminate: { ok: false, error: indeterminate, shard: undefined },
 };
 
 const reached = [

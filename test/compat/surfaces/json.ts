@@ -64,11 +64,11 @@ export async function linesOfJson(): Promise<string[]> {
   const lines = new Set<string>();
   try {
     for (const command of commands) {
-      const words = command.split(" ").map((word) => (word === "TRACE" ? trace : word));
+      const args = command.split(" ").map((arg) => (arg === "TRACE" ? trace : arg));
       const at = ["--endpoints", cluster.endpoints.join(","), "--timeout", "20s"];
-      const { code, json } = await cachectlJson([...words, ...at]);
+      const { code, json } = await cachectlJson([...args, ...at]);
       lines.add(`${command} ends with ${code}`);
-      const verb = words.slice(0, nouns.includes(words[0] ?? "") ? 2 : 1).join(" ");
+      const verb = args.slice(0, nouns.includes(args[0] ?? "") ? 2 : 1).join(" ");
       const path = code === 0 ? verb : `${verb} (exit ${code})`;
       for (const line of fieldsOf(json, path)) lines.add(line);
     }

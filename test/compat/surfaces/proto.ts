@@ -22,7 +22,7 @@ function linesOf(outer: protobuf.NamespaceBase): string[] {
   return outer.nestedArray.flatMap((one) => {
     const name = one.fullName.slice(1);
     if (one instanceof protobuf.Enum) {
-      return Object.entries(one.values).map(([word, number]) => `${name}.${word} = ${number}`);
+      return Object.entries(one.values).map(([label, number]) => `${name}.${label} = ${number}`);
     }
     if (one instanceof protobuf.Service)
       return one.methodsArray.map((rpc) => lineOfMethod(name, rpc));

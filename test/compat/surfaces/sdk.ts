@@ -26,15 +26,15 @@ export function linesOfLibrary(home: string): string[] {
 
 class Surface {
   readonly #checker: ts.TypeChecker;
-  readonly #own: string;
+  readonly #sourceRoot: string;
   readonly #lines = new Set<string>();
   /** Referenced types are part of the interface even if they are not exported. */
   readonly #visited = new Set<ts.Symbol>();
-  readonly #open: ts.Symbol[] = [];
+  readonly #queue: ts.Symbol[] = [];
 
-  constructor(checker: ts.TypeChecker, own: string) {
+  constructor(checker: ts.TypeChecker, sourceRoot: string) {
     this.#checker = checker;
-    this.#own = own;
+    this.#sourceRoot = sourceRoot;
   }
 
   /** Adds what a module exports. */
@@ -43,13 +43,13 @@ class Surface {
     if (symbol === undefined) throw new Error(`${module.fileName} exports nothing`);
     for (const exported of this.#checker.getExportsOfModule(symbol)) {
       this.#lines.add(`${name} exports ${exported.name}`);
-      this.#meet(exported);
+      this.#enqueue(exported);
       this.#value(exported);
     }
   }
 
   lines(): string[] {
-    for (let next = this.#open.shift(); next !== undefined; next = this.#open.shift()) {
+    for (let next = this.#queue.shift(); next !== undefined; next = this.#queue.shift()) {
       this.#type(next);
     }
     return [...this.#lines].sort();
@@ -62,11 +62,11 @@ class Surface {
 
   #isOwn(symbol: ts.Symbol | undefined): boolean {
     const files = symbol?.declarations?.map((one) => one.getSourceFile().fileName) ?? [];
-    return files.some((file) => file.startsWith(this.#own));
+    return files.some((file) => file.startsWith(this.#sourceRoot));
   }
 
   /** Queues a type of this project, to be described once. */
-  #meet(alias: ts.Symbol): void {
+  #enqueue(alias: ts.Symbol): void {
     const symbol = this.#original(alias);
     if (
       !this.#isOwn(symbol) ||
@@ -76,7 +76,7 @@ class Surface {
       return;
     if ((symbol.flags & ts.SymbolFlags.TypeParameter) !== 0 || symbol.name === "__type") return;
     this.#visited.add(symbol);
-    this.#open.push(symbol);
+    this.#queue.push(symbol);
   }
 
   /** A function, constant or class that can be used as a value. */
@@ -88,7 +88,8 @@ class Surface {
     if (isTypeOnly || (symbol.flags & ts.SymbolFlags.Value) === 0) return;
     const type = this.#checker.getTypeOfSymbol(symbol);
     const [call] = type.getCallSignatures();
-    for (const made of type.getConstructSignatures()) this.#signature(`new ${symbol.name}`, made);
+    for (const construct of type.getConstructSignatures())
+      this.#signature(`new ${symbol.name}`, construct);
     if (call !== undefined) this.#signature(symbol.name, call);
     else if (type.getConstructSignatures().length === 0) this.#typed(`${symbol.name}:`, type);
   }
@@ -137,27 +138,27 @@ class Surface {
       this.#checker.isArrayType(type) && this.#checker.getTypeArguments(type as never)[0];
     if (!isNamed && type.isUnion() && !isBoolean(type)) {
       // An optional field is implicitly undefined, so that is not listed.
-      const isUnsaid = /\?\)?$/.test(name);
-      const isSaid = (one: ts.Type) => !isUnsaid || (one.flags & ts.TypeFlags.Undefined) === 0;
-      for (const one of type.types.filter(isSaid)) this.#typed(name, one);
-    } else if (!isNamed && element && isNameless(element)) this.#typed(`${name}[]`, element);
-    else if (isNameless(type)) this.#members(name, type);
+      const isOptional = /\?\)?$/.test(name);
+      const isListed = (one: ts.Type) => !isOptional || (one.flags & ts.TypeFlags.Undefined) === 0;
+      for (const one of type.types.filter(isListed)) this.#typed(name, one);
+    } else if (!isNamed && element && isAnonymous(element)) this.#typed(`${name}[]`, element);
+    else if (isAnonymous(type)) this.#members(name, type);
     else {
-      this.#meetAll(type, 0);
-      const isTruth = (type.flags & ts.TypeFlags.BooleanLiteral) !== 0;
-      this.#lines.add(`${name}: ${isTruth ? "boolean" : this.#text(type)}`);
+      this.#enqueueAll(type, 0);
+      const isBooleanLiteral = (type.flags & ts.TypeFlags.BooleanLiteral) !== 0;
+      this.#lines.add(`${name}: ${isBooleanLiteral ? "boolean" : this.#text(type)}`);
     }
   }
 
-  #meetAll(type: ts.Type, depth: number): void {
+  #enqueueAll(type: ts.Type, depth: number): void {
     if (depth > 4) return;
     const symbols = [type.aliasSymbol, type.getSymbol()];
-    for (const symbol of symbols) if (symbol !== undefined) this.#meet(symbol);
+    for (const symbol of symbols) if (symbol !== undefined) this.#enqueue(symbol);
     const parts = type.isUnionOrIntersection() ? type.types : [];
     const isReference = (type.flags & ts.TypeFlags.Object) !== 0 && "target" in type;
     const inner = isReference ? this.#checker.getTypeArguments(type as ts.TypeReference) : [];
     for (const one of [...parts, ...inner, ...(type.aliasTypeArguments ?? [])]) {
-      this.#meetAll(one, depth + 1);
+      this.#enqueueAll(one, depth + 1);
     }
   }
 
@@ -181,7 +182,7 @@ function isShape(type: ts.Type): boolean {
 }
 
 /** Whether it is an anonymous object type other than a function. */
-function isNameless(type: ts.Type): boolean {
+function isAnonymous(type: ts.Type): boolean {
   if (type.aliasSymbol !== undefined || !isShape(type)) return false;
   if (type.isIntersection()) return true;
   return type.getSymbol()?.name === "__type" && type.getCallSignatures().length === 0;

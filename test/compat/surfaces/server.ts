@@ -8,12 +8,12 @@ const programs = {
 
 /** The lines of the programs below `home`. */
 export function linesOfPrograms(home: string): string[] {
-  const run = (...words: string[]): string => {
-    const { status, stdout, stderr } = spawnSync(process.execPath, words, {
+  const run = (...args: string[]): string => {
+    const { status, stdout, stderr } = spawnSync(process.execPath, args, {
       cwd: home,
       encoding: "utf8",
     });
-    if (status !== 0) throw new Error(`${words.join(" ")}: ${stderr}`);
+    if (status !== 0) throw new Error(`${args.join(" ")}: ${stderr}`);
     return stdout;
   };
   run("scripts/prepare.mjs");

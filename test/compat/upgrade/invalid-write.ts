@@ -21,7 +21,7 @@ export async function writeInvalidItem(cluster: MixedCluster, replica: string): 
   } finally {
     redis.disconnect();
   }
-  const { nodes } = await cluster.untilWhole();
+  const { nodes } = await cluster.untilHealthy();
   const address = nodes.find(({ id }) => id === replica)?.httpAddress;
   const metrics = await (await fetch(`http://${address}/metrics`)).text();
   if (/^holdfast_invalid_items_dropped_total\S* [1-9]/m.test(metrics)) return;

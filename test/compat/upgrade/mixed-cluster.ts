@@ -9,7 +9,7 @@ import { optimizeLate } from "../../support/node-options.js";
 import { PortBlock } from "../../support/port-block.js";
 
 /** The shutdown timeout, long enough to write a checkpoint. */
-const pauseMsMax = 60_000;
+const stopMsMax = 60_000;
 const nodes = 3;
 /** A long lease, so that the result does not depend on the machine's speed. */
 const leaseMs = 3000;
@@ -75,7 +75,7 @@ export class MixedCluster implements AsyncDisposable {
     program.terminate();
     await program.ended();
     program.start(build, flags);
-    await this.untilWhole();
+    await this.untilHealthy();
   }
 
   /** Kills a node and waits until all its shards have failed over. */
@@ -87,15 +87,15 @@ export class MixedCluster implements AsyncDisposable {
   }
 
   /** Restarts a stopped node. */
-  async revive(node: string, build: string): Promise<void> {
+  async restart(node: string, build: string): Promise<void> {
     this.#launcher.program(node).start(build);
-    await this.untilWhole();
+    await this.untilHealthy();
   }
 
   /**
    * Waits until every process is a member, every shard is fully replicated, and no move is running.
    */
-  untilWhole(): Promise<ClusterStatus> {
+  untilHealthy(): Promise<ClusterStatus> {
     return untilHealthy(this.client, this.#launcher.programs);
   }
 
@@ -122,20 +122,20 @@ export class MixedCluster implements AsyncDisposable {
   /** Waits until the status matches. @throws {Error} with the last status on timeout */
   until(
     what: string,
-    holds: (status: ClusterStatus) => boolean | Promise<boolean>,
+    condition: (status: ClusterStatus) => boolean | Promise<boolean>,
   ): Promise<ClusterStatus> {
-    return untilStatus(this.client, what, holds);
+    return untilStatus(this.client, what, condition);
   }
 
   /** Kills all nodes at once and copies their data directories. */
-  async leave(folder: string): Promise<void> {
+  async killAndCopy(folder: string): Promise<void> {
     await this.#launcher.kill();
     cpSync(this.#launcher.data, folder, { recursive: true });
   }
 
   /** Stops all nodes, with a checkpoint, and copies their data directories. */
-  async rest(folder: string): Promise<void> {
-    await this.#launcher.stop(pauseMsMax);
+  async stopAndCopy(folder: string): Promise<void> {
+    await this.#launcher.stop(stopMsMax);
     cpSync(this.#launcher.data, folder, { recursive: true });
   }
 

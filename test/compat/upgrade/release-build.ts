@@ -18,19 +18,19 @@ export function buildOf(commit: string): string {
   const folder = join(cache, commit);
   if (existsSync(folder)) return folder;
   requireHistory(commit);
-  const begun = `${folder}.${process.pid}`;
-  rmSync(begun, { recursive: true, force: true });
-  mkdirSync(begun, { recursive: true });
+  const staging = `${folder}.${process.pid}`;
+  rmSync(staging, { recursive: true, force: true });
+  mkdirSync(staging, { recursive: true });
   try {
     const archive = run("git", ["archive", commit, ...parts], home);
-    run("tar", ["-x"], begun, archive);
+    run("tar", ["-x"], staging, archive);
     // Dev dependencies are not needed, and no dependency has an install script.
     const only = ["--omit=dev", "--ignore-scripts", "--prefer-offline", "--no-audit", "--no-fund"];
-    run("npm", ["ci", ...only], begun);
-    compile(begun);
-    renameSync(begun, folder);
+    run("npm", ["ci", ...only], staging);
+    compile(staging);
+    renameSync(staging, folder);
   } finally {
-    rmSync(begun, { recursive: true, force: true });
+    rmSync(staging, { recursive: true, force: true });
   }
   return folder;
 }

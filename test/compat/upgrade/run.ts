@@ -2,7 +2,7 @@
 // before its cluster version is raised, and upgraded again, while clients of both versions use it.
 // Exits with 0 only when no client saw an error that it did not recover from, and nothing was lost.
 import { parseArgs } from "node:util";
-import { spokenVersions } from "../../../src/model/cluster-version.js";
+import { supportedVersions } from "../../../src/model/cluster-version.js";
 import * as sdk from "../../../src/sdk/index.js";
 import { home } from "../../house/scratch.js";
 import { acceptingRelease } from "../invalid-items.js";
@@ -17,7 +17,7 @@ type Step = { readonly name: string; readonly ok: boolean; readonly seconds: num
 
 const shards = 12;
 /** For changes, which must not time out while the other clusters keep the machine busy. */
-const slow = { timeoutMs: 30_000 };
+const longTimeout = { timeoutMs: 30_000 };
 
 /** The results so far. */
 class Report {
@@ -44,7 +44,7 @@ class Report {
   }
 
   /** Adds the errors and losses that a load detected. */
-  take({ errors, lost }: VerifyingLoad): void {
+  collect({ errors, lost }: VerifyingLoad): void {
     this.errors.push(...errors);
     this.lost.push(...lost);
   }
@@ -73,7 +73,7 @@ async function run(release: Release, report: Report): Promise<void> {
   const step: Stage["step"] = (what, work) => report.step(`${name}: ${what}`, loads, work);
   try {
     await step("a cluster begins", async () => {
-      await cluster.untilWhole();
+      await cluster.untilHealthy();
       for (const [namespace, config] of Object.entries(namespaces)) {
         const { index } = await cluster.client.admin.createNamespace(namespace, config);
         await cluster.client.admin.waitEffective(namespace, index);
@@ -81,11 +81,11 @@ async function run(release: Release, report: Report): Promise<void> {
       loads.push(await VerifyingLoad.start("released-client", released, cluster.endpoints));
       loads.push(await VerifyingLoad.start("new-client", sdk, cluster.endpoints));
     });
-    await goBack({ cluster, loads, old, step });
+    await rollBack({ cluster, loads, old, step });
     await upgrade({ cluster, loads, old, step });
     await step("everything is there", () => Promise.all(loads.map((load) => load.stop())));
   } finally {
-    for (const load of loads) report.take(load);
+    for (const load of loads) report.collect(load);
   }
 }
 
@@ -97,7 +97,7 @@ async function upgrade({ cluster, loads, step }: Stage): Promise<void> {
   }
   await step("the cluster version is raised", () =>
     cluster.until("has the newest version", async ({ version }) => {
-      return version === spokenVersions.newest;
+      return version === supportedVersions.newest;
     }),
   );
   await step("all nodes have the same state", () => cluster.untilAgreed());
@@ -105,30 +105,30 @@ async function upgrade({ cluster, loads, step }: Stage): Promise<void> {
     const [first] = await admin.shards([0]);
     const copies = new Set(first?.record.inSync.map(({ node }) => String(node)));
     const to = ["n1", "n2", "n3"].find((node) => !copies.has(node)) ?? "n1";
-    await admin.moveShard({ shard: 0, to }, slow);
-    await admin.splitShard({ shard: 1 }, slow);
+    await admin.moveShard({ shard: 0, to }, longTimeout);
+    await admin.splitShard({ shard: 1 }, longTimeout);
     await cluster.until("has moved and split them", async ({ shards: { total } }) => {
       const [moved] = await admin.shards([0]);
       return total === shards + 1 && moved?.record.primary?.node === to;
     });
-    await cluster.untilWhole();
+    await cluster.untilHealthy();
   });
   await step("two shards are merged, and a third gets another id", async () => {
-    await admin.mergeShards({ shard: 2, other: 3 }, slow);
+    await admin.mergeShards({ shard: 2, other: 3 }, longTimeout);
     await cluster.until("has merged them", async (status) => status.shards.total === shards);
-    await cluster.untilWhole();
+    await cluster.untilHealthy();
   });
   await step("the leader crashes", async () => {
     const { leader } = await admin.status();
-    for (const load of loads) load.keepsNotes = false;
+    for (const load of loads) load.verifiesNotes = false;
     await cluster.crash(leader ?? "n1");
-    await cluster.revive(leader ?? "n1", home);
-    for (const load of loads) load.keepsNotes = true;
+    await cluster.restart(leader ?? "n1", home);
+    for (const load of loads) load.verifiesNotes = true;
   });
 }
 
 /** Upgrades all nodes while holding the cluster version, then rolls back. */
-async function goBack({ cluster, old, step }: Stage): Promise<void> {
+async function rollBack({ cluster, old, step }: Stage): Promise<void> {
   const nodes = ["n1", "n2", "n3"];
   const hold = ["--auto-upgrade", "off"];
   for (const node of nodes) {
@@ -146,7 +146,7 @@ async function runWithInvalidItem(report: Report): Promise<void> {
   const build = buildOf(acceptingRelease);
   await using cluster = await MixedCluster.start({ build, shards, hasRedis: true });
   await report.step("a replica drops an invalid item of an old primary", [], async () => {
-    await cluster.untilWhole();
+    await cluster.untilHealthy();
     await cluster.replace("n1", home);
     await writeInvalidItem(cluster, "n1");
   });

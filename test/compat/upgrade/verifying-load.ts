@@ -37,7 +37,7 @@ export class VerifyingLoad {
   readonly #sdk: Sdk;
   readonly #ledger = new Map<string, string>();
   readonly #notes = new Map<string, string>();
-  #keepsNotes = true;
+  #verifiesNotes = true;
   #running: Promise<unknown> = Promise.resolve();
   #isStopping = false;
 
@@ -57,8 +57,8 @@ export class VerifyingLoad {
   }
 
   /** Whether acknowledged writes to `notes` must survive. Turned off while a node is killed. */
-  set keepsNotes(keeps: boolean) {
-    this.#keepsNotes = keeps;
+  set verifiesNotes(isEnabled: boolean) {
+    this.#verifiesNotes = isEnabled;
     this.#notes.clear();
   }
 
@@ -101,16 +101,16 @@ export class VerifyingLoad {
     // Until it is acknowledged, both the old value and the new one are valid.
     records.delete(key);
     const done = await this.#try("set", () => this.#items(namespace).set(key, value));
-    if (done === undefined || (namespace === "notes" && !this.#keepsNotes)) return;
+    if (done === undefined || (namespace === "notes" && !this.#verifiesNotes)) return;
     records.set(key, value);
     await this.#expect(namespace, key, value);
   }
 
   /** Increments a counter, which reveals both duplicated and lost writes. */
-  async #count(key: string, wanted: number): Promise<void> {
+  async #count(key: string, expected: number): Promise<void> {
     const counted = await this.#try("increment", () => this.#items("ledger").increment(key, 1));
-    if (counted !== undefined && counted.value !== wanted) {
-      this.#note(this.lost, `${key} counts ${counted.value} of ${wanted}`);
+    if (counted !== undefined && counted.value !== expected) {
+      this.#report(this.lost, `${key} counts ${counted.value} of ${expected}`);
     }
   }
 
@@ -121,17 +121,17 @@ export class VerifyingLoad {
     const receipt = await this.#try("invalidateTags", () => ledger.invalidateTags([key]));
     if (receipt === undefined) return;
     const left = await this.#try("get", () => ledger.get(tagged));
-    if (left !== undefined) this.#note(this.lost, `the invalidation of ${tagged}`);
+    if (left !== undefined) this.#report(this.lost, `the invalidation of ${tagged}`);
   }
 
   async #expect(namespace: "ledger" | "notes", key: string, value: string): Promise<void> {
     const records = namespace === "ledger" ? this.#ledger : this.#notes;
-    const answer = await this.#try("get", async () => ({
+    const result = await this.#try("get", async () => ({
       value: await this.#items(namespace).get(key),
     }));
     // The expectation may have been cleared during the read.
-    if (answer === undefined || answer.value === value || records.get(key) !== value) return;
-    this.#note(this.lost, `${namespace} ${key} holds ${answer.value}, acknowledged was ${value}`);
+    if (result === undefined || result.value === value || records.get(key) !== value) return;
+    this.#report(this.lost, `${namespace} ${key} holds ${result.value}, acknowledged was ${value}`);
   }
 
   async #try<Result>(what: string, work: () => Promise<Result>): Promise<Result | undefined> {
@@ -140,12 +140,12 @@ export class VerifyingLoad {
       return await work();
     } catch (error) {
       const { code = "" } = error as { readonly code?: string };
-      this.#note(this.errors, `${what}: ${code} ${(error as Error).message}`);
+      this.#report(this.errors, `${what}: ${code} ${(error as Error).message}`);
       return undefined;
     }
   }
 
-  #note(findings: string[], text: string): void {
+  #report(findings: string[], text: string): void {
     findings.push(findings.length < findingsMax ? `${this.#name}: ${text}` : "…");
   }
 }

@@ -11,7 +11,7 @@ import { applyCommand, initialControlState } from "../../../src/control/commands
 import type { Command } from "../../../src/control/commands/command.js";
 import type { ControlState } from "../../../src/control/state/control-state.js";
 import { stateHash } from "../../../src/control/state/state-hash.js";
-import { needsVersion, spokenVersions } from "../../../src/model/cluster-version.js";
+import { needsVersion, supportedVersions } from "../../../src/model/cluster-version.js";
 import { clusterId } from "../../../src/model/ids.js";
 import { defaultSettings } from "../../../src/model/settings.js";
 import { NewerFormatError } from "../../../src/model/versioned-format.js";
@@ -56,10 +56,10 @@ it("is raised by an entry that the first release cannot read", () => {
 
 it("is named in the error for data from a later release", () => {
   const bytes = encodeLoggedCommand(logged({ kind: "flush-namespace", name: "a" })).slice();
-  bytes[0] = spokenVersions.newest + 1;
+  bytes[0] = supportedVersions.newest + 1;
   expect(() => decodeLoggedCommand(bytes)).toThrow(NewerFormatError);
   expect(() => decodeLoggedCommand(bytes)).toThrow(
-    `needs cluster version ${spokenVersions.newest + 1}`,
+    `needs cluster version ${supportedVersions.newest + 1}`,
   );
 });
 
@@ -78,15 +78,15 @@ it.each([1, 2])("keeps the defaults of a version %i cluster with its first prima
   const machine = threeNodes(2).serve(0, "n1", "n2");
   if (from === 2) machine.must(raise(2));
   const maxBytes = machine.state.namespaces.get("default")?.config.maxBytes;
-  machine.must(raise(spokenVersions.newest));
+  machine.must(raise(supportedVersions.newest));
   expect(defaultsOf(machine.state)).toEqual([0, false, false, false]);
   const config = machine.state.namespaces.get("default")?.config;
   expect(config).toMatchObject({ maxBytes, maxStepElements: 0 });
-  expect(machine.apply(raise(spokenVersions.newest))).toMatchObject({ code: "CONFLICT" });
+  expect(machine.apply(raise(supportedVersions.newest))).toMatchObject({ code: "CONFLICT" });
 });
 
 it("starts a new cluster at the newest version, with the new defaults", () => {
-  const { newest: version } = spokenVersions;
+  const { newest: version } = supportedVersions;
   const initial = { clusterId: clusterId("c1"), settings: defaultSettings, shardCount: 2 };
   const bytes = encodeLoggedCommand(logged({ kind: "bootstrap", ...initial, version }), 1);
   const { state } = applyCommand(initialControlState, 1, decodeLoggedCommand(bytes));

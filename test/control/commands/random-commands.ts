@@ -5,7 +5,7 @@ import type { Command } from "../../../src/control/commands/command.js";
 import { firstVersionOf } from "../../../src/control/commands/command.js";
 import type { ControlState } from "../../../src/control/state/control-state.js";
 import { handOverOf, mergeOf, splitsByShard } from "../../../src/control/state/operation.js";
-import { spokenVersions } from "../../../src/model/cluster-version.js";
+import { supportedVersions } from "../../../src/model/cluster-version.js";
 import type { Incarnation, NodeId } from "../../../src/model/ids.js";
 import { defaultNamespaceConfig } from "../../../src/model/namespace-config.js";
 import {
@@ -245,7 +245,7 @@ class Resolver {
 
   /** Raises to the next version, or repeats the newest. */
   #raiseVersion(): Command {
-    const to = Math.min(this.#state.clusterVersion + 1, spokenVersions.newest);
+    const to = Math.min(this.#state.clusterVersion + 1, supportedVersions.newest);
     return { kind: "raise-version", to, reason: "random" };
   }
 

@@ -82,7 +82,7 @@ describe("the failure detector", () => {
     const bench = new Harness();
     bench.detector.recordContact(member);
     bench.run(500);
-    expect(bench.detector.knows(other)).toBe(false);
+    expect(bench.detector.isTracking(other)).toBe(false);
     expect(bench.detector.sinceContact(other)).toBe(0);
     bench.detector.recordContact(other);
     expect(bench.silence).toBe(500);

@@ -38,7 +38,7 @@ describe("a node that dies", () => {
 
   it("is not suspected until it has missed heartbeats for a full lease", () => {
     const world = stableCluster();
-    world.node("n1").speaks = false;
+    world.node("n1").canSend = false;
     const last =
       world
         .messages("confirmation")
@@ -79,11 +79,11 @@ describe("the lease freeze", () => {
   it("denies a lease to a suspect whose heartbeat arrives during its failover ⚑", () => {
     const world = stableCluster();
     const suspect = world.node("n1");
-    suspect.speaks = false;
+    suspect.canSend = false;
     world.holdProposals = true;
     world.run(1300, () => world.heldProposals.length > 0);
     expect(world.heldProposals).toHaveLength(1);
-    suspect.speaks = true;
+    suspect.canSend = true;
     const from = world.now + 1;
     world.run(400);
     expect(world.messages("confirmation", from).filter(({ to }) => to === "n1")).toEqual([]);
@@ -96,10 +96,10 @@ describe("the lease freeze", () => {
     const world = stableCluster();
     const [shard] = primariesOn(world, "n1");
     const suspect = world.node("n1");
-    for (const node of world.nodes.values()) node.answersPositions = false;
-    suspect.speaks = false;
+    for (const node of world.nodes.values()) node.reportsPositions = false;
+    suspect.canSend = false;
     world.run(1300, () => world.messages("position-query").length > 0);
-    suspect.speaks = true;
+    suspect.canSend = true;
     world.run(400);
     expect(world.commands("failover")).toHaveLength(1);
     expect(world.servers(shard ?? -1)).toEqual(["n1"]);
@@ -137,13 +137,13 @@ describe("the choice of a successor", () => {
 
   it("retries when no replica responds, instead of assuming that all are dead", () => {
     const world = stableCluster();
-    for (const node of world.nodes.values()) node.answersPositions = false;
+    for (const node of world.nodes.values()) node.reportsPositions = false;
     world.node("n1").alive = false;
     world.run(1300);
     const rounds = world.messages("position-query").map(({ message }) => message.round);
     expect(new Set(rounds).size).toBeGreaterThan(1);
     expect(world.commands("failover")).toHaveLength(1);
-    for (const node of world.nodes.values()) node.answersPositions = true;
+    for (const node of world.nodes.values()) node.reportsPositions = true;
     world.run(200);
     expect(primariesOn(world, "n1")).toEqual([]);
   });
@@ -151,7 +151,7 @@ describe("the choice of a successor", () => {
   it("ignores responses from older rounds and other terms ⚑", () => {
     const world = stableCluster({ shards: 1 });
     const shard = world.shard(0);
-    for (const node of world.nodes.values()) node.answersPositions = false;
+    for (const node of world.nodes.values()) node.reportsPositions = false;
     world.node(shard.primary?.node ?? "").alive = false;
     world.run(
       1500,
@@ -215,12 +215,13 @@ describe("the wait of a new primary", () => {
     const world = stableCluster();
     const [shard] = primariesOn(world, "n1");
     world.node("n1").alive = false;
-    world.loses = (_, message) => message.kind === "confirmation" && message.serveAfter.length > 0;
+    world.isDropped = (_, message) =>
+      message.kind === "confirmation" && message.serveAfter.length > 0;
     world.run(1500, () => world.commands("failover").length > 1);
-    world.loses = (_, message) => message.kind === "confirmation";
+    world.isDropped = (_, message) => message.kind === "confirmation";
     world.run(900);
     expect(world.servers(shard ?? -1)).toEqual([]);
-    world.loses = () => false;
+    world.isDropped = () => false;
     world.run(400);
     expect(world.servers(shard ?? -1)).toHaveLength(1);
   });
@@ -271,7 +272,7 @@ describe("a new leader", () => {
     world.lead();
     const electedAt = world.now;
     world.node("n1").holder.relinquish();
-    world.node("n1").hears = false;
+    world.node("n1").canReceive = false;
     world.run(2500, () => world.servers(shard ?? -1).some((node) => node !== "n1"));
     expect(world.now - electedAt).toBeGreaterThanOrEqual(fullLease(world.state.settings));
   });
@@ -299,11 +300,11 @@ describe("a slow leader", () => {
   it("fences no node while its heartbeat rounds fail ⚑", () => {
     const world = stableCluster();
     world.holdReads = true;
-    for (const node of world.nodes.values()) node.speaks = false;
+    for (const node of world.nodes.values()) node.canSend = false;
     world.run(3000);
     world.endHeldReads("aborted");
     world.holdReads = false;
-    for (const node of world.nodes.values()) node.speaks = true;
+    for (const node of world.nodes.values()) node.canSend = true;
     world.run(500);
     expect(world.commands("failover")).toHaveLength(1);
   });

@@ -37,9 +37,9 @@ export class FakeNode {
   readonly origins = new Origins(new Random(1));
   alive = true;
   /** Whether its heartbeats are sent, and whether the leader's messages arrive. */
-  speaks = true;
-  hears = true;
-  answersPositions = true;
+  canSend = true;
+  canReceive = true;
+  reportsPositions = true;
   /** Overrides the tail epoch that its replicas report. Default: the shard's current epoch. */
   tailEpoch: Epoch | undefined;
   releases = true;
@@ -56,7 +56,7 @@ export class FakeNode {
   #released: ReleasedShard[] = [];
   readonly #dropped: { readonly shard: ShardId; readonly epoch: Epoch; readonly member: Member }[] =
     [];
-  readonly #led = new Map<ShardId, Epoch>();
+  readonly #primaryEpochs = new Map<ShardId, Epoch>();
 
   constructor(options: {
     id: NodeId;
@@ -101,11 +101,11 @@ export class FakeNode {
     this.origins.reconfigure(state, now);
     for (const shard of state.shards) {
       if (sameMember(shard.primary, this.member)) {
-        if (this.#led.get(shard.id) === shard.epoch) continue;
-        this.#led.set(shard.id, shard.epoch);
+        if (this.#primaryEpochs.get(shard.id) === shard.epoch) continue;
+        this.#primaryEpochs.set(shard.id, shard.epoch);
         this.waits.begin(shard, now);
         this.holder.expedite();
-      } else if (this.#led.delete(shard.id)) {
+      } else if (this.#primaryEpochs.delete(shard.id)) {
         this.waits.lost(shard.id);
       }
     }
@@ -117,7 +117,7 @@ export class FakeNode {
     state: ControlState,
     hashOf: (state: ControlState) => number,
   ): Heartbeat | undefined {
-    if (!this.alive || !this.speaks || !this.holder.heartbeatDue(now)) return undefined;
+    if (!this.alive || !this.canSend || !this.holder.heartbeatDue(now)) return undefined;
     return this.holder.nextHeartbeat({
       now,
       wall: now + this.wallShift,
@@ -152,7 +152,7 @@ export class FakeNode {
         for (const wait of message.serveAfter) this.waits.shorten(wait, now);
         return undefined;
       case "position-query":
-        if (!this.answersPositions) return undefined;
+        if (!this.reportsPositions) return undefined;
         return {
           kind: "position-answer",
           term: message.term,
@@ -193,7 +193,7 @@ export class FakeNode {
     );
   }
 
-  wasToldToDrop(shard: Shard, member: Member): boolean {
+  hasDropRequest(shard: Shard, member: Member): boolean {
     return this.#dropped.some(
       (one) =>
         one.shard === shard.id && one.epoch === shard.epoch && sameMember(one.member, member),
@@ -206,8 +206,8 @@ export class FakeNode {
     now: Instant,
   ): void {
     const shard = state.shards[item.shard];
-    const asked = shard?.epoch === item.epoch && shard.pendingOp === item.operation;
-    if (!this.releases || !asked || !this.waits.isOver(item, now)) return;
+    const isRequested = shard?.epoch === item.epoch && shard.pendingOp === item.operation;
+    if (!this.releases || !isRequested || !this.waits.isOver(item, now)) return;
     if (this.#released.some((one) => one.operation === item.operation)) return;
     const { shard: id, epoch, operation } = item;
     this.#released.push({ shard: id, epoch, operation, lastSequence: 100 as Sequence });

@@ -107,13 +107,13 @@ describe("a handover", () => {
     world.holdProposals = true;
     world.run(400, () => world.heldProposals.length > 0);
     expect(world.heldProposals).toMatchObject([{ command: { kind: "transfer" } }]);
-    from.speaks = false;
+    from.canSend = false;
     world.holdProposals = false;
     world.lead();
     const electedAt = world.now + 1;
     world.run(600);
     expect(world.commands("transfer", electedAt)).toEqual([]);
-    from.speaks = true;
+    from.canSend = true;
     world.run(300);
     expect(world.commands("transfer", electedAt)).toHaveLength(1);
     expect(world.shard(0).primary).toEqual(to);
@@ -133,7 +133,7 @@ describe("a handover", () => {
   it("is aborted when its target falls out of sync, released or not", () => {
     const world = World.serving();
     const { shard, to, from } = begin(world);
-    from.hears = true;
+    from.canReceive = true;
     world.catchesUp = false;
     world.commit({
       kind: "change-in-sync",
@@ -165,7 +165,7 @@ describe("a handover", () => {
     from.releases = false;
     world.run(100);
     world.lead();
-    world.node(to.node).speaks = false;
+    world.node(to.node).canSend = false;
     world.run(300);
     expect(world.commands("abort-hand-over")).toEqual([]);
   });

@@ -48,7 +48,7 @@ describe("a cluster with a home region", () => {
   it("keeps a partitioned region's read replicas so that they can resume", () => {
     const world = World.serving({ regions, shards: 4 });
     const before = world.state.shards.map(followersOf);
-    for (const name of ["n3", "n4"]) world.node(name).speaks = false;
+    for (const name of ["n3", "n4"]) world.node(name).canSend = false;
     world.run(20_000);
     expect(world.state.shards.map(followersOf)).toEqual(before);
   });
@@ -101,18 +101,18 @@ describe("a node that joins a region of read replicas", () => {
 
   it("replaces no read replica before it has caught up", () => {
     const world = joined();
-    world.node("n6").answersPositions = false;
+    world.node("n6").reportsPositions = false;
     world.run(20_000);
     expect(readReplicasOn(world, "n6")).toHaveLength(1);
     expect(["n3", "n4"].map((name) => readReplicasOn(world, name).length)).toEqual([6, 6]);
-    world.node("n6").answersPositions = true;
+    world.node("n6").reportsPositions = true;
     world.run(20_000);
     expect(["n3", "n4", "n6"].map((name) => readReplicasOn(world, name).length)).toEqual(evenly);
   });
 });
 
 describe("a home region after an outage", () => {
-  const lead = (world: World) =>
+  const primaryRegions = (world: World) =>
     new Set(
       regionsOf(
         world,
@@ -121,29 +121,29 @@ describe("a home region after an outage", () => {
     );
   const withHomeDown = () => {
     const world = World.serving({ regions, shards: 4, settings: { survive: "region" } });
-    for (const name of ["n1", "n2"]) world.node(name).speaks = false;
+    for (const name of ["n1", "n2"]) world.node(name).canSend = false;
     world.run(4000);
-    expect(lead(world)).toEqual(new Set(["us"]));
-    for (const name of ["n1", "n2"]) world.node(name).speaks = true;
+    expect(primaryRegions(world)).toEqual(new Set(["us"]));
+    for (const name of ["n1", "n2"]) world.node(name).canSend = true;
     return world;
   };
 
   it("gets its primaries back once it has been healthy for a while", () => {
     const world = withHomeDown();
     world.run(4000);
-    expect(lead(world)).toEqual(new Set(["us"]));
+    expect(primaryRegions(world)).toEqual(new Set(["us"]));
     world.run(12_000);
-    expect(lead(world)).toEqual(new Set(["eu"]));
+    expect(primaryRegions(world)).toEqual(new Set(["eu"]));
     for (const { copies } of layouts(world)) expect(copies).toEqual(["eu", "us"]);
   });
 
   it("gets them back later if one of its nodes stays down", () => {
     const world = withHomeDown();
-    world.node("n2").speaks = false;
+    world.node("n2").canSend = false;
     world.run(30_000);
-    expect(lead(world)).toEqual(new Set(["us"]));
+    expect(primaryRegions(world)).toEqual(new Set(["us"]));
     world.run(45_000);
-    expect(lead(world)).toEqual(new Set(["eu"]));
+    expect(primaryRegions(world)).toEqual(new Set(["eu"]));
   });
 
   it("leaves a replica in a third region meanwhile, so that writes still survive a region", () => {
@@ -156,9 +156,9 @@ describe("a home region after an outage", () => {
 
 describe("an unreachable home region", () => {
   const settings = { regionPatienceMs: 20_000 } as const;
-  const silent = (onHomeLost: "cold" | "stale") => {
+  const withHomeUnreachable = (onHomeLost: "cold" | "stale") => {
     const world = World.serving({ regions, shards: 4, settings: { ...settings, onHomeLost } });
-    for (const name of ["n1", "n2"]) world.node(name).speaks = false;
+    for (const name of ["n1", "n2"]) world.node(name).canSend = false;
     return world;
   };
 
@@ -172,7 +172,7 @@ describe("an unreachable home region", () => {
   });
 
   it("is awaited for the region timeout before its shards cold-start elsewhere", () => {
-    const world = silent("cold");
+    const world = withHomeUnreachable("cold");
     world.run(19_000);
     expect(
       world.commands("failover").flatMap(({ items }) => items.filter(({ cold }) => cold)),
@@ -183,7 +183,7 @@ describe("an unreachable home region", () => {
   });
 
   it("fails over to its read replicas if stale items are allowed", () => {
-    const world = silent("stale");
+    const world = withHomeUnreachable("stale");
     world.run(26_000);
     expect(world.allServe()).toBe(true);
     for (const shard of world.state.shards) {
@@ -192,7 +192,7 @@ describe("an unreachable home region", () => {
   });
 
   it("does not fail over to read replicas that missed its last cold start", () => {
-    const world = silent("stale");
+    const world = withHomeUnreachable("stale");
     for (const node of world.nodes.values()) node.tailEpoch = 1 as never;
     world.run(32_000);
     expect(world.commands("promote-followers")).toEqual([]);
@@ -201,7 +201,7 @@ describe("an unreachable home region", () => {
   });
 
   it("is not awaited once an operator has abandoned it", () => {
-    const world = silent("cold");
+    const world = withHomeUnreachable("cold");
     const change = { leaseMs: undefined, copies: undefined, autoUpgrade: undefined };
     world.run(4000);
     world.commit({ kind: "change-settings", change: { ...change, home: "us", givenUp: "eu" } });
@@ -240,7 +240,7 @@ describe("replicas that are reachable only indirectly", () => {
     });
     for (const to of [2, 3]) world.commit({ kind: "raise-version", to, reason: "" });
     world.voters = [leader, ...["n1", "n2", "n3", "n4", "n5"].filter((name) => name !== leader)];
-    for (const name of ["n1", "n2"]) world.node(name).speaks = false;
+    for (const name of ["n1", "n2"]) world.node(name).canSend = false;
     world.reaches = () => true;
     return { world, from: world.now };
   };
@@ -280,7 +280,7 @@ describe("replicas that are reachable only indirectly", () => {
     const { world, from } = partitionedFromHome("n3");
     world.reaches = (node, other) => node === other;
     world.run(6000);
-    world.node("n2").speaks = true;
+    world.node("n2").canSend = true;
     world.node("n1").alive = false;
     world.run(1000);
     expect(coldStarts(world, from)).toEqual([]);
@@ -294,7 +294,7 @@ describe("replicas that are reachable only indirectly", () => {
     // The restarted process has no replicas.
     world.node("n2").alive = false;
     world.start("n2");
-    world.node("n2").speaks = true;
+    world.node("n2").canSend = true;
     world.lead();
     world.run(15_000);
     expect(coldStarts(world, from)).toEqual([]);
@@ -308,7 +308,7 @@ describe("replicas that are reachable only indirectly", () => {
     world.commit({ kind: "change-settings", change: { ...change, home: "us", givenUp: "eu" } });
     world.run(7000);
     expect(world.state.settings.givenUp).toBe("eu");
-    for (const name of ["n1", "n2"]) world.node(name).speaks = true;
+    for (const name of ["n1", "n2"]) world.node(name).canSend = true;
     world.run(7000);
     expect(world.state.settings.givenUp).toBe("");
   });
@@ -355,7 +355,7 @@ describe("the leader of a cluster with a home region", () => {
     world.run(1000);
     const probedNodes = () => new Set(world.messages("hearing-query", from).map(({ to }) => to));
     expect(probedNodes()).toEqual(new Set(["n1", "n3", "n5"]));
-    for (const name of ["n1", "n2"]) world.node(name).speaks = false;
+    for (const name of ["n1", "n2"]) world.node(name).canSend = false;
     world.run(4000);
     expect(probedNodes()).toContain("n4");
   });

@@ -31,9 +31,9 @@ describe("replicas", () => {
     const world = World.serving({ nodes: 4, shards: 12 });
     const before = replicasOn(world, "n1");
     const from = world.now;
-    world.node("n1").speaks = false;
+    world.node("n1").canSend = false;
     world.run(1400);
-    world.node("n1").speaks = true;
+    world.node("n1").canSend = true;
     world.run(2500);
     expect(world.commands("change-copies", from)).toEqual([]);
     expect(replicasOn(world, "n1")).toEqual(before);
@@ -60,10 +60,10 @@ describe("replicas", () => {
 describe("surplus replicas", () => {
   it("leave the in-sync set and are then dropped when a replaced replica returns", () => {
     const world = World.serving({ nodes: 3, shards: 6 });
-    world.node("n1").speaks = false;
+    world.node("n1").canSend = false;
     world.run(4000);
     for (const shard of world.state.shards) expect(shard.inSync).toHaveLength(2);
-    world.node("n1").speaks = true;
+    world.node("n1").canSend = true;
     world.run(4000);
     for (const shard of world.state.shards) {
       const loss = world.state.losses.find((one) => one.shard === shard.id);
@@ -91,9 +91,9 @@ describe("surplus replicas", () => {
   it("are never dropped below the replication factor of in-sync replicas", () => {
     const world = World.serving({ nodes: 4, shards: 8, settings: { copies: 3 } });
     const from = world.now;
-    world.node("n4").speaks = false;
+    world.node("n4").canSend = false;
     world.run(5000);
-    world.node("n4").speaks = true;
+    world.node("n4").canSend = true;
     world.run(200);
     for (let step = 0; step < 200; step++) {
       world.run(25);

@@ -15,7 +15,7 @@ import {
 import type { IndirectProbeQuery, LeaseMessage } from "../../../src/control/lease/message.js";
 import type { ControlState } from "../../../src/control/state/control-state.js";
 import { stateHash } from "../../../src/control/state/state-hash.js";
-import { spokenVersions } from "../../../src/model/cluster-version.js";
+import { supportedVersions } from "../../../src/model/cluster-version.js";
 import {
   clusterId,
   type LogIndex,
@@ -72,17 +72,17 @@ export class World {
   heldProposals: { readonly token: number; readonly command: Command }[] = [];
   heldReads: number[] = [];
   /** Whether a message from the leader is lost. */
-  loses: (to: NodeId, message: LeaseMessage) => boolean = () => false;
+  isDropped: (to: NodeId, message: LeaseMessage) => boolean = () => false;
   /** Whether a node's response arrives a step later. */
   isLate: () => boolean = () => false;
   #late: (() => void)[] = [];
   /** Whether one node reaches another, for indirect probes. By default, if both can send. */
   reaches: (node: FakeNode, other: FakeNode) => boolean = (node, other) =>
-    node === other || (node.speaks && other.speaks);
+    node === other || (node.canSend && other.canSend);
   /** Whether replicas catch up automatically. */
   catchesUp = true;
   #term = 0;
-  #leads = false;
+  #hasLeader = false;
 
   constructor(options: WorldOptions = {}) {
     this.#regions = options.regions ?? [];
@@ -104,7 +104,7 @@ export class World {
 
   /** Raises the cluster version to that of this release. */
   upgrade(): void {
-    while (this.state.clusterVersion < spokenVersions.newest) {
+    while (this.state.clusterVersion < supportedVersions.newest) {
       this.commit({ kind: "raise-version", to: this.state.clusterVersion + 1, reason: "" });
     }
   }
@@ -172,7 +172,7 @@ export class World {
   /** Elects a leader. It is a newly started process unless `hasFollowed` is set. */
   lead({ hasFollowed = false } = {}): void {
     this.#term++;
-    this.#leads = true;
+    this.#hasLeader = true;
     if (!hasFollowed) this.coordinator = new Coordinator(this.#leader);
     this.coordinator.applied(this.state, this.now);
     this.coordinator.becomeLeader(this.#term as Term, this.now);
@@ -191,7 +191,7 @@ export class World {
     });
     this.state = state;
     for (const node of this.nodes.values()) node.applied(state, this.now);
-    if (this.#leads) this.coordinator.applied(state, this.now);
+    if (this.#hasLeader) this.coordinator.applied(state, this.now);
     return result;
   }
 
@@ -202,7 +202,7 @@ export class World {
       this.now = instant(this.now + stepMs);
       const ids = this.voters.map(nodeId);
       const [self] = ids;
-      if (this.#leads) this.coordinator.tick(this.now, self && { self, ids });
+      if (this.#hasLeader) this.coordinator.tick(this.now, self && { self, ids });
       this.pump();
       for (const deliver of this.#late.splice(0)) deliver();
       this.pump();
@@ -290,18 +290,18 @@ export class World {
   #deliver(to: NodeId, message: LeaseMessage): void {
     this.sent.push({ at: this.now, to, message });
     const node = this.nodes.get(to);
-    if (node === undefined || !node.hears || this.loses(to, message)) return;
-    const answer =
-      message.kind === "hearing-query" && node.alive && node.speaks
-        ? this.#heardBy(node, message)
+    if (node === undefined || !node.canReceive || this.isDropped(to, message)) return;
+    const response =
+      message.kind === "hearing-query" && node.alive && node.canSend
+        ? this.#probeFrom(node, message)
         : node.receive(message, this.state, this.now);
-    if (answer === undefined) return;
-    const deliver = (): void => this.coordinator.receive(to, answer, this.now);
+    if (response === undefined) return;
+    const deliver = (): void => this.coordinator.receive(to, response, this.now);
     if (this.isLate()) this.#late.push(deliver);
     else deliver();
   }
 
-  #heardBy(node: FakeNode, { term, round, nodes }: IndirectProbeQuery): LeaseMessage {
+  #probeFrom(node: FakeNode, { term, round, nodes }: IndirectProbeQuery): LeaseMessage {
     const heard = nodes.flatMap((id) => {
       const other = this.nodes.get(id);
       return other?.alive === true && this.reaches(node, other) ? [other.member] : [];
@@ -321,7 +321,7 @@ export class World {
         const node = this.nodes.get(member.node);
         const alive = node?.alive === true && node.member.incarnation === member.incarnation;
         const fenced = this.state.nodes.get(member.node)?.state === "FENCED";
-        return alive && !fenced && !primary.wasToldToDrop(shard, member);
+        return alive && !fenced && !primary.hasDropRequest(shard, member);
       });
       const same = inSync.length === shard.inSync.length;
       if (same && inSync.every((member) => hasMember(shard.inSync, member))) continue;

@@ -145,13 +145,13 @@ describe("a shard whose replicas are all down", () => {
 
   it("waits indefinitely if configured to, and resumes with its data", () => {
     const world = World.serving({ shards: 6, settings: { copies: 1, onNoReplica: "wait" } });
-    world.node("n1").speaks = false;
+    world.node("n1").canSend = false;
     world.run(20_000);
     expect(world.state.losses).toEqual([]);
     const primaryShards = world.state.shards
       .filter((one) => one.primary?.node === "n1")
       .map(({ id }) => id);
-    world.node("n1").speaks = true;
+    world.node("n1").canSend = true;
     world.run(500);
     for (const id of primaryShards) expect(world.servers(id)).toEqual(["n1"]);
     expect(world.state.losses).toEqual([]);
@@ -161,12 +161,12 @@ describe("a shard whose replicas are all down", () => {
 describe("a fenced node that comes back", () => {
   it("is unfenced by a separate entry, and its remaining primaries get a new epoch", () => {
     const world = World.serving({ shards: 6, settings: { copies: 1 } });
-    world.node("n1").speaks = false;
+    world.node("n1").canSend = false;
     world.run(1500);
     expect(world.state.nodes.get(world.node("n1").id)?.state).toBe("FENCED");
     const primaryShards = world.state.shards.filter((one) => one.primary?.node === "n1");
     const from = world.now;
-    world.node("n1").speaks = true;
+    world.node("n1").canSend = true;
     world.run(500);
     expect(world.commands("unfence", from)).toHaveLength(1);
     for (const { id, epoch, primary } of primaryShards) {
@@ -178,17 +178,17 @@ describe("a fenced node that comes back", () => {
 
   it("is not unfenced while a failover of it is pending ⚑", () => {
     const world = World.serving({ shards: 12 });
-    world.node("n1").speaks = false;
-    world.node("n2").answersPositions = false;
+    world.node("n1").canSend = false;
+    world.node("n2").reportsPositions = false;
     world.run(1500);
     expect(world.state.nodes.get(world.node("n1").id)?.state).toBe("FENCED");
     expect(world.state.shards.some((one) => one.primary?.node === "n1")).toBe(true);
     world.holdProposals = true;
-    world.node("n2").answersPositions = true;
+    world.node("n2").reportsPositions = true;
     const isFailover = () => world.heldProposals.some(({ command }) => command.kind === "failover");
     world.run(200, isFailover);
     expect(isFailover()).toBe(true);
-    world.node("n1").speaks = true;
+    world.node("n1").canSend = true;
     world.run(500);
     expect(world.commands("unfence")).toEqual([]);
     world.holdProposals = false;
@@ -201,11 +201,11 @@ describe("a fenced node that comes back", () => {
   it("is not unfenced for a heartbeat of a process that is superseded", () => {
     const world = World.serving({ shards: 6 });
     const old = world.node("n1");
-    old.speaks = false;
+    old.canSend = false;
     world.run(1500);
     const again = world.start("n1", "store-n1");
     again.alive = false;
-    old.speaks = true;
+    old.canSend = true;
     const heartbeat = old.heartbeat(world.now, world.state, () => 0);
     if (heartbeat !== undefined) world.coordinator.receive(old.id, heartbeat, world.now);
     world.run(2500);
@@ -245,7 +245,7 @@ describe("a namespace change", () => {
     other.namespacesVersion = 1;
     const version = change(world);
     world.run(300);
-    mine.speaks = false;
+    mine.canSend = false;
     for (const shard of world.state.shards) {
       if (shard.primary === undefined || shard.primary.node !== mine.id) continue;
       const item = { expect: expectationOf(shard), to: shard.primary, cold: false, keptThrough: 0 };
@@ -254,7 +254,7 @@ describe("a namespace change", () => {
     other.namespacesVersion = undefined;
     world.run(300);
     expect(effective(world)).toBeLessThan(version);
-    mine.speaks = true;
+    mine.canSend = true;
     world.run(300);
     expect(effective(world)).toBe(version);
   });

@@ -36,13 +36,13 @@ function injectFault(world: World, random: Random): void {
     },
     () => world.start(name, pick([`store-${name}`, `disk-${random.between(0, 99)}`])),
     () => {
-      node.speaks = !node.speaks;
+      node.canSend = !node.canSend;
     },
     () => {
-      node.hears = !node.hears;
+      node.canReceive = !node.canReceive;
     },
     () => {
-      node.answersPositions = !node.answersPositions;
+      node.reportsPositions = !node.reportsPositions;
     },
     () => {
       node.releases = !node.releases;
@@ -92,7 +92,11 @@ function heal(world: World): void {
   for (const [id, node] of world.nodes) {
     const isActive = world.state.nodes.get(id)?.state === "ACTIVE";
     if (!node.alive || !isActive) world.start(id, `disk-${world.state.appliedIndex}`);
-    const healthy: Partial<typeof node> = { speaks: true, hears: true, answersPositions: true };
+    const healthy: Partial<typeof node> = {
+      canSend: true,
+      canReceive: true,
+      reportsPositions: true,
+    };
     Object.assign(world.node(id), { ...healthy, releases: true, leaving: false, lagMs: 0 });
     world.node(id).namespacesVersion = undefined;
   }
@@ -103,7 +107,7 @@ function actionsOf(seed: number, plansAlways: boolean): readonly string[] {
   const random = new Random(seed);
   const spread = seed % 2 === 0 ? { regions } : { nodes: names.length, settings: { copies: 3 } };
   const world = new World({ ...spread, shards: 8, plansAlways });
-  world.loses = () => random.chance(0.02);
+  world.isDropped = () => random.chance(0.02);
   world.isLate = () => random.chance(0.5);
   if (seed % 3 !== 0) world.upgrade();
   world.lead();
@@ -117,9 +121,14 @@ function actionsOf(seed: number, plansAlways: boolean): readonly string[] {
   world.run(10_000);
   const sent = world.sent
     .filter(({ message }) => message.kind !== "confirmation")
-    .map(({ at, to, message }) => ({ at, deed: `${to} ${JSON.stringify(message)}` }));
-  const proposed = world.proposed.map(({ at, command }) => ({ at, deed: JSON.stringify(command) }));
-  return [...sent, ...proposed].sort((a, b) => a.at - b.at).map(({ at, deed }) => `${at} ${deed}`);
+    .map(({ at, to, message }) => ({ at, action: `${to} ${JSON.stringify(message)}` }));
+  const proposed = world.proposed.map(({ at, command }) => ({
+    at,
+    action: JSON.stringify(command),
+  }));
+  return [...sent, ...proposed]
+    .sort((a, b) => a.at - b.at)
+    .map(({ at, action }) => `${at} ${action}`);
 }
 
 it.each(seeds)("behaves like a leader that replans on every tick (seed %d)", (seed) => {

@@ -48,12 +48,12 @@ it("never exceeds the release's highest supported version", () => {
 it("is raised once all nodes have supported the next version continuously for a while", () => {
   const machine = threeNodes(1);
   const upgrades = new Upgrades(2, 0);
-  const whole = facts(machine);
-  expect(upgrades.check(whole, instant(0))).toBeUndefined();
-  expect(upgrades.check(whole, instant(upgradePauseMs - 1))).toBeUndefined();
+  const ready = facts(machine);
+  expect(upgrades.check(ready, instant(0))).toBeUndefined();
+  expect(upgrades.check(ready, instant(upgradePauseMs - 1))).toBeUndefined();
   expect(upgrades.check(facts(machine, { n2: first }), instant(upgradePauseMs))).toBeUndefined();
-  expect(upgrades.check(whole, instant(upgradePauseMs + 1))).toBeUndefined();
-  expect(upgrades.check(whole, instant(2 * upgradePauseMs + 1))).toMatchObject({ to: 2 });
+  expect(upgrades.check(ready, instant(upgradePauseMs + 1))).toBeUndefined();
+  expect(upgrades.check(ready, instant(2 * upgradePauseMs + 1))).toMatchObject({ to: 2 });
 });
 
 it("is raised immediately in a newly bootstrapped cluster once all nodes have joined", () => {

@@ -46,8 +46,8 @@ type Process = {
   leads: number | undefined;
   pausedUntil: number;
   /** Outgoing and incoming messages, respectively, are dropped until these times. */
-  mutedUntil: number;
-  deafUntil: number;
+  sendBlockedUntil: number;
+  receiveBlockedUntil: number;
   /** No log entries are applied until this time. */
   stalledUntil: number;
   nextTickAt: number;
@@ -63,7 +63,7 @@ type Entry = {
 };
 type Ended = (index: number | "lost") => void;
 
-type Later = { readonly at: number; readonly what: () => void };
+type Scheduled = { readonly at: number; readonly what: () => void };
 
 export class HostileWorld {
   readonly random: Random;
@@ -74,7 +74,7 @@ export class HostileWorld {
   readonly #states: ControlState[] = [initialControlState];
   readonly #ended: Ended[] = [() => undefined];
   #pending: Entry[] = [];
-  #later: Later[] = [];
+  #scheduled: Scheduled[] = [];
   #term = 0;
   #leader: Process | undefined;
   #noop = 0;
@@ -107,8 +107,8 @@ export class HostileWorld {
   /** Advances true time by one step. */
   step(): void {
     this.t += stepMs;
-    const due = this.#later.filter(({ at }) => at <= this.t);
-    this.#later = this.#later.filter(({ at }) => at > this.t);
+    const due = this.#scheduled.filter(({ at }) => at <= this.t);
+    this.#scheduled = this.#scheduled.filter(({ at }) => at > this.t);
     for (const { what } of due) what();
     if (this.random.chance(0.3)) this.#commitPending();
     for (const process of this.processes) if (process.pausedUntil <= this.t) this.#run(process);
@@ -150,7 +150,7 @@ export class HostileWorld {
     this.history.push(`${this.t}: ${names[what]} ${process.id} for ${span}`);
     if (what === 0) this.elect();
     else if (what === 1) process.pausedUntil = this.t + span;
-    else if (what === 2) this.#cut(process, this.t + span);
+    else if (what === 2) this.#partition(process, this.t + span);
     else if (what === 3) this.#restart(process.id);
     else if (what === 4) this.#replace(process.id);
     else if (what === 5) process.node.holder.relinquish();
@@ -161,18 +161,18 @@ export class HostileWorld {
   }
 
   /** Partitions a process in one or both directions. */
-  #cut(process: Process, until: number): void {
+  #partition(process: Process, until: number): void {
     const how = this.random.between(0, 2);
-    if (how !== 0) process.mutedUntil = until;
-    if (how !== 1) process.deafUntil = until;
+    if (how !== 0) process.sendBlockedUntil = until;
+    if (how !== 1) process.receiveBlockedUntil = until;
   }
 
   /** Heals the faults, so that everything should serve again. */
   heal(): void {
     for (const process of this.processes) {
       process.pausedUntil = 0;
-      process.mutedUntil = 0;
-      process.deafUntil = 0;
+      process.sendBlockedUntil = 0;
+      process.receiveBlockedUntil = 0;
       process.stalledUntil = 0;
       process.node.leaving = false;
       process.node.lagMs = 0;
@@ -182,7 +182,7 @@ export class HostileWorld {
   /** Elects a leader, of which the old one learns late. Any uncommitted log suffix may be lost. */
   elect(): void {
     const present = this.processes.filter(
-      (one) => this.#isPresent(one) && one.pausedUntil <= this.t,
+      (one) => this.#isCurrent(one) && one.pausedUntil <= this.t,
     );
     if (present.length === 0) return;
     const lost = this.#pending.splice(this.random.between(0, this.#pending.length));
@@ -215,7 +215,7 @@ export class HostileWorld {
   }
 
   /** Whether the process is its node's current one. A replaced process keeps running. */
-  #isPresent(process: Process): boolean {
+  #isCurrent(process: Process): boolean {
     return this.processes.findLast(({ id }) => id === process.id) === process;
   }
 
@@ -231,8 +231,8 @@ export class HostileWorld {
       applied: this.committed,
       leads: undefined,
       pausedUntil: 0,
-      mutedUntil: 0,
-      deafUntil: 0,
+      sendBlockedUntil: 0,
+      receiveBlockedUntil: 0,
       stalledUntil: 0,
       nextTickAt: 0,
       registered: false,
@@ -244,7 +244,7 @@ export class HostileWorld {
   }
 
   #restart(id: NodeId): void {
-    const dead = this.processes.find((one) => one.id === id && this.#isPresent(one));
+    const dead = this.processes.find((one) => one.id === id && this.#isCurrent(one));
     if (dead === undefined) return;
     dead.node.alive = false;
     this.processes = this.processes.filter((one) => one !== dead);
@@ -254,7 +254,7 @@ export class HostileWorld {
 
   /** Starts a second process with the same node id and a new disk, unknown to the first. */
   #replace(id: NodeId): void {
-    const old = this.processes.find((one) => one.id === id && this.#isPresent(one));
+    const old = this.processes.find((one) => one.id === id && this.#isCurrent(one));
     if (old === undefined || this.processes.length > 6) return;
     this.#start(id, `store-${this.#boots}`);
     this.#after(1500, () => {
@@ -329,7 +329,7 @@ export class HostileWorld {
     const leads = () => this.#leader === process && term === this.#term;
     const index = leads() ? Math.max(this.committed, this.#noop) : undefined;
     this.#after(this.random.between(0, 15), () => {
-      const proved = index !== undefined && leads() && process.deafUntil <= this.t;
+      const proved = index !== undefined && leads() && process.receiveBlockedUntil <= this.t;
       this.#notify(process, this.random.chance(0.05) ? 300 : this.random.between(0, 5), () => {
         const end = proved ? (index as LogIndex) : "aborted";
         process.coordinator.readIndexDone(token, end, this.now(process));
@@ -346,12 +346,12 @@ export class HostileWorld {
 
   /** A message to a node's name reaches every process of that name. */
   #send(from: Process, to: NodeId, message: LeaseMessage): void {
-    if (from.mutedUntil > this.t || this.random.chance(0.05)) return;
+    if (from.sendBlockedUntil > this.t || this.random.chance(0.05)) return;
     const delay = this.random.chance(0.08)
       ? this.random.between(50, 600)
       : this.random.between(0, 12);
     for (const process of this.processes) {
-      if (process.id !== to || process.deafUntil > this.t) continue;
+      if (process.id !== to || process.receiveBlockedUntil > this.t) continue;
       this.#notify(process, delay, () => this.#receive(process, from, message));
     }
   }
@@ -359,8 +359,8 @@ export class HostileWorld {
   #receive(process: Process, from: Process, message: LeaseMessage): void {
     const now = this.now(process);
     process.coordinator.receive(from.id, message, now);
-    const answer = process.node.receive(message, this.#stateAt(process.applied), now);
-    if (answer !== undefined) this.#send(process, from.id, answer);
+    const response = process.node.receive(message, this.#stateAt(process.applied), now);
+    if (response !== undefined) this.#send(process, from.id, response);
     this.#pump(process);
   }
 
@@ -373,7 +373,7 @@ export class HostileWorld {
           ({ node }) => node.member.incarnation === member.incarnation,
         );
         const reached = holder !== undefined && holder.pausedUntil <= this.t;
-        return reached && !process.node.wasToldToDrop(shard, member);
+        return reached && !process.node.hasDropRequest(shard, member);
       });
       const same = inSync.length === shard.inSync.length;
       if (same && inSync.every((member) => hasMember(shard.inSync, member))) continue;
@@ -421,6 +421,6 @@ export class HostileWorld {
   }
 
   #after(delay: number, what: () => void): void {
-    this.#later.push({ at: this.t + delay, what });
+    this.#scheduled.push({ at: this.t + delay, what });
   }
 }

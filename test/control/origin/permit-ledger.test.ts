@@ -13,17 +13,17 @@ const noneLost = { permits: 0, until: longAgo };
 
 /** Processes that report their latest grant and always request more permits. */
 function permitPool(total: number, unknownUntil: Instant = longAgo) {
-  const loans = new PermitLedger(total, unknownUntil);
+  const ledger = new PermitLedger(total, unknownUntil);
   const held = new Map<string, number>();
   let seq = 0;
   const beat = (member: string, now: number, wanted = total): number => {
     const report = { held: held.get(member) ?? 0, wanted };
-    loans.onReport(member, { report, heardSeq: seq, lost: noneLost }, nodes);
-    const permits = loans.grant(member, ++seq, instant(now))?.permits ?? 0;
+    ledger.onReport(member, { report, heardSeq: seq, lost: noneLost }, nodes);
+    const permits = ledger.grant(member, ++seq, instant(now))?.permits ?? 0;
     held.set(member, permits);
     return permits;
   };
-  return { loans, held, beat };
+  return { ledger, held, beat };
 }
 
 it("regrants a permit only after its holder acknowledges the revocation", () => {
@@ -46,29 +46,29 @@ it("rotates a single permit among competing processes", () => {
 });
 
 it("counts permits unreported to a new leader until their loads must have ended", () => {
-  const { loans, held, beat } = permitPool(6, instant(1000));
+  const { ledger, held, beat } = permitPool(6, instant(1000));
   held.set("a", 2);
   held.set("b", 1);
   // Three permits are unreported. A later leader must learn of them before they are granted again.
   expect(beat("a", 0) + beat("b", 0)).toBe(3);
-  expect(loans.grant("a", 10, instant(1))?.lost).toEqual({ permits: 3, until: 1000 });
+  expect(ledger.grant("a", 10, instant(1))?.lost).toEqual({ permits: 3, until: 1000 });
   for (let now = 2; now < 10; now++) beat(now % 2 === 0 ? "a" : "b", now);
   expect((held.get("a") ?? 0) + (held.get("b") ?? 0)).toBe(6);
-  expect(loans.grant("a", 100, instant(1000))?.lost.permits).toBe(0);
+  expect(ledger.grant("a", 100, instant(1000))?.lost.permits).toBe(0);
 });
 
 it("replaces the permits of one terminated process, but not those of a second", () => {
-  const { loans, held, beat } = permitPool(4);
+  const { ledger, held, beat } = permitPool(4);
   const settle = (from: number, ...members: readonly string[]): number => {
     for (let now = from; now < from + 20; now++) for (const member of members) beat(member, now);
     return members.reduce((sum, member) => sum + (held.get(member) ?? 0), 0);
   };
   expect(settle(0, "a", "b", "c")).toBe(4);
   const first = held.get("a") ?? 0;
-  loans.ended("a", instant(5000));
+  ledger.ended("a", instant(5000));
   expect(settle(100, "b", "c")).toBe(4);
   const second = held.get("b") ?? 0;
-  loans.ended("b", instant(6000));
+  ledger.ended("b", instant(6000));
   expect(settle(200, "c", "d")).toBe(8 - first - second);
   expect(settle(6000, "c", "d")).toBe(4);
 });

@@ -22,7 +22,7 @@ class Callers {
   readonly #random: Random;
   running: Running[] = [];
   /** The loads that each process started, and how long it served. */
-  readonly begun = new Map<FakeNode, number>();
+  readonly started = new Map<FakeNode, number>();
   readonly servedMs = new Map<FakeNode, number>();
   #loads = 0;
 
@@ -67,7 +67,7 @@ class Callers {
     origin.begin(load, address, after(now, timeoutMs * 2), now);
     const durationMs = this.#random.pick([5, 20, 20, 100, timeoutMs]);
     this.running.push({ node, load, endsAt: this.#world.t + durationMs });
-    this.begun.set(node, (this.begun.get(node) ?? 0) + 1);
+    this.started.set(node, (this.started.get(node) ?? 0) + 1);
   }
 }
 
@@ -98,7 +98,7 @@ it.each([1, 2, 3, 4, 5, 6])("loads never exceed twice the budget (seed %d)", (se
   }
   expect(max).toBeGreaterThanOrEqual(budget);
   world.heal();
-  callers.begun.clear();
+  callers.started.clear();
   callers.servedMs.clear();
   let { nodes } = world.state;
   let stableFrom = world.t + settleMs;
@@ -112,7 +112,7 @@ it.each([1, 2, 3, 4, 5, 6])("loads never exceed twice the budget (seed %d)", (se
   }
   // No node starves, although there may be fewer permits than nodes.
   for (const [node, servedMs] of callers.servedMs) {
-    if (servedMs > 3500) expect(callers.begun.get(node) ?? 0).toBeGreaterThan(0);
+    if (servedMs > 3500) expect(callers.started.get(node) ?? 0).toBeGreaterThan(0);
   }
-  expect(callers.begun.size).toBeGreaterThan(0);
+  expect(callers.started.size).toBeGreaterThan(0);
 });

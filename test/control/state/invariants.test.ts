@@ -8,7 +8,7 @@ import { Machine, threeNodes } from "../machine.js";
 const servingCluster = (): Machine => threeNodes(2).serve(0, "n1", "n2").serve(1, "n2", "n3");
 
 /** Returns the violation reported if the next entry changed these fields. */
-function output(machine: Machine, change: Partial<ControlState>): string | undefined {
+function violation(machine: Machine, change: Partial<ControlState>): string | undefined {
   const before = machine.state;
   const index = before.appliedIndex + 1;
   const after = { ...before, appliedIndex: index, mapVersion: index as never, ...change };
@@ -19,7 +19,7 @@ function output(machine: Machine, change: Partial<ControlState>): string | undef
 function shardViolation(machine: Machine, change: Partial<Shard>): string | undefined {
   const configVersion = (machine.state.appliedIndex + 1) as never;
   const shard = { ...machine.shard(0), configVersion, ...change };
-  return output(machine, { shards: [shard, machine.shard(1)] });
+  return violation(machine, { shards: [shard, machine.shard(1)] });
 }
 
 describe("brokenInvariant", () => {
@@ -33,16 +33,16 @@ describe("brokenInvariant", () => {
   it("detects decreasing counters", () => {
     const machine = servingCluster();
     const { appliedIndex, mapVersion } = machine.state;
-    expect(output(machine, { appliedIndex: appliedIndex - 1, mapVersion })).toContain("I5");
-    expect(output(machine, { mapVersion: 1 as never })).toContain("mapVersion fell");
-    expect(output(machine, { mapVersion: 999 as never })).toContain("ahead");
-    expect(output(machine, {})).toContain("mapVersion does not reflect");
-    expect(output(machine, { mapVersion, shards: [...machine.state.shards] })).toContain(
+    expect(violation(machine, { appliedIndex: appliedIndex - 1, mapVersion })).toContain("I5");
+    expect(violation(machine, { mapVersion: 1 as never })).toContain("mapVersion fell");
+    expect(violation(machine, { mapVersion: 999 as never })).toContain("ahead");
+    expect(violation(machine, {})).toContain("mapVersion does not reflect");
+    expect(violation(machine, { mapVersion, shards: [...machine.state.shards] })).toContain(
       "mapVersion",
     );
-    expect(output(machine, { mapVersion, clusterId: "x" as never })).toContain("clusterId");
-    expect(output(machine, { mapVersion, requestFloor: -1 })).toContain("requestFloor");
-    expect(output(machine, { mapVersion, operationsBegun: -1 })).toContain("operationsBegun");
+    expect(violation(machine, { mapVersion, clusterId: "x" as never })).toContain("clusterId");
+    expect(violation(machine, { mapVersion, requestFloor: -1 })).toContain("requestFloor");
+    expect(violation(machine, { mapVersion, operationsBegun: -1 })).toContain("operationsBegun");
   });
 
   it("detects an epoch that decreases, jumps, lacks an ordinal or has two primaries (I6)", () => {
@@ -80,7 +80,7 @@ describe("brokenInvariant", () => {
     expect(shardViolation(machine, { slots: { lo, hi: (hi - 1) as never } })).toContain("I12");
     expect(shardViolation(machine, { slots: { lo, hi: (hi + 1) as never } })).toContain("I12");
     expect(shardViolation(machine, { slots: { lo: 1 as never, hi } })).toContain("I12");
-    expect(output(machine, { shards: [machine.shard(0)] })).toContain("vanished");
+    expect(violation(machine, { shards: [machine.shard(0)] })).toContain("vanished");
   });
 
   it("detects a stale or removed member anywhere in a shard (I15)", () => {
@@ -92,7 +92,7 @@ describe("brokenInvariant", () => {
     const node = machine.state.nodes.get("n2" as never);
     if (node === undefined) throw new Error("no node");
     const nodes = new Map([...machine.state.nodes, [node.id, { ...node, state: "GONE" as const }]]);
-    expect(output(machine, { nodes })).toContain("I15");
+    expect(violation(machine, { nodes })).toContain("I15");
     expect(shardViolation(machine, { inSync: [...inSync, stale] })).toContain(
       "has no complete replica",
     );
@@ -120,7 +120,7 @@ describe("brokenInvariant", () => {
     const pendingOp = 1;
     const configVersion = (machine.index + 1) as never;
     const other = { ...machine.shard(1), pendingOp, configVersion };
-    expect(output(machine, { shards: [machine.shard(0), other] })).toContain("another shard");
+    expect(violation(machine, { shards: [machine.shard(0), other] })).toContain("another shard");
   });
 
   it("detects namespace versions that decrease or run ahead", () => {
@@ -129,7 +129,10 @@ describe("brokenInvariant", () => {
     if (record === undefined) throw new Error("no default");
     const { mapVersion } = machine.state;
     const namespaceViolation = (change: Partial<NamespaceRecord>) =>
-      output(machine, { mapVersion, namespaces: new Map([["default", { ...record, ...change }]]) });
+      violation(machine, {
+        mapVersion,
+        namespaces: new Map([["default", { ...record, ...change }]]),
+      });
     expect(namespaceViolation({ version: 0 })).toContain("decreased");
     expect(namespaceViolation({ generation: 0 })).toContain("decreased");
     expect(namespaceViolation({ effectiveVersion: 99 })).toContain("before it is committed");
@@ -143,9 +146,9 @@ describe("brokenInvariant", () => {
     machine.register("n1");
     const node = machine.state.nodes.get("n1" as never);
     if (node === undefined) throw new Error("no node");
-    expect(output(machine, { nodes: new Map() })).toContain("vanished");
+    expect(violation(machine, { nodes: new Map() })).toContain("vanished");
     const regressed = new Map([[node.id, { ...node, incarnation: 1 as never }]]);
-    expect(output(machine, { nodes: regressed })).toContain("incarnation decreased");
+    expect(violation(machine, { nodes: regressed })).toContain("incarnation decreased");
   });
 });
 

@@ -20,8 +20,8 @@ const colours = ["#0b7285", "#e8590c", "#5f3dc4"];
 
 /** The page as self-contained HTML. */
 export function pageOf(panels: readonly Panel[], perSecond: number): string {
-  const most = Math.max(0.1, ...panels.flatMap(({ busy }) => busy.flat()));
-  const top = Math.ceil(most * 10) / 10;
+  const peak = Math.max(0.1, ...panels.flatMap(({ busy }) => busy.flat()));
+  const top = Math.ceil(peak * 10) / 10;
   const reads = perSecond.toLocaleString("en");
   return `<!doctype html>
 <html lang="en">

@@ -7,8 +7,8 @@ import { resolve } from "node:path";
 import { table } from "../../../cli/output/table.js";
 import type { HotSubject } from "../../bench/hot-key/client.js";
 import { HotFleet } from "../../bench/hot-key/fleet.js";
-import { readFlags, runMain, say } from "../../support/command-line.js";
-import { processorUsOfThreads } from "../../support/machine.js";
+import { log, readFlags, runMain } from "../../support/command-line.js";
+import { processCpuUs } from "../../support/machine.js";
 import { rounded } from "../../support/samples.js";
 import { type Panel, pageOf } from "./page.js";
 
@@ -18,7 +18,7 @@ const names: Readonly<Record<HotSubject, string>> = {
   redis: "Redis Cluster with ioredis",
 };
 const perSecond = 16_000;
-const calmMs = 2000;
+const baselineMs = 2000;
 const hotMs = 6000;
 /** The final part of the run, well after hot key detection. */
 const settledMs = 3000;
@@ -27,11 +27,11 @@ const sampleMs = 250;
 /** Samples each process's CPU utilization until it is stopped. */
 function watch(pids: readonly number[]): () => readonly (readonly number[])[] {
   const series: number[][] = pids.map(() => []);
-  let before = pids.map(processorUsOfThreads);
+  let before = pids.map(processCpuUs);
   let at = performance.now();
   const timer = setInterval(() => {
     const now = performance.now();
-    const used = pids.map(processorUsOfThreads);
+    const used = pids.map(processCpuUs);
     for (const [one, us] of used.entries()) {
       series[one]?.push((us - (before[one] ?? 0)) / 1000 / (now - at));
     }
@@ -46,11 +46,11 @@ function watch(pids: readonly number[]): () => readonly (readonly number[])[] {
 
 async function panelOf(fleet: HotFleet, subject: HotSubject, isQuick: boolean): Promise<Panel> {
   const scaled = (ms: number): number => (isQuick ? ms / 10 : ms);
-  say(names[subject]);
+  log(names[subject]);
   const { hot, beside } = await fleet.newKey();
   const stop = watch(fleet.pidsOf(subject));
-  await fleet.run({ subject, hot: "", beside, perSecond, ms: scaled(calmMs) });
-  const { toldMs } = await fleet.run({
+  await fleet.run({ subject, hot: "", beside, perSecond, ms: scaled(baselineMs) });
+  const { detectedMs } = await fleet.run({
     subject,
     hot,
     beside,
@@ -63,10 +63,10 @@ async function panelOf(fleet: HotFleet, subject: HotSubject, isQuick: boolean): 
     name: names[subject],
     busy: stop(),
     sampleMs,
-    hotAtMs: scaled(calmMs),
+    hotAtMs: scaled(baselineMs),
     usPerRead: sum / last.reads,
     mostToMean: (Math.max(...last.serverUs) * last.serverUs.length) / sum,
-    toldMs,
+    toldMs: detectedMs,
   };
 }
 

@@ -34,7 +34,7 @@ export class LoaderFleet implements AsyncDisposable {
   readonly #events = new EventEmitter();
   #children: readonly Subprocess<LoaderApi>[] = [];
   #running = 0;
-  #most = 0;
+  #peak = 0;
   #loads = 0;
 
   static async start(target: Target, { processes = 4, loadMs = 20 } = {}): Promise<LoaderFleet> {
@@ -60,7 +60,7 @@ export class LoaderFleet implements AsyncDisposable {
   /** Runs all callers concurrently. */
   async run(burst: Burst): Promise<BurstReport> {
     const before = this.#loads;
-    this.#most = this.#running;
+    this.#peak = this.#running;
     const startedAt = performance.now();
     const samples: Sample[] = [];
     const sampling = setInterval(() => {
@@ -76,7 +76,7 @@ export class LoaderFleet implements AsyncDisposable {
       failures,
       failed: errors.length,
       loads: this.#loads - before,
-      most: this.#most,
+      most: this.#peak,
       tookMs: Math.round(performance.now() - startedAt),
       samples,
       responses: outcomes.filter((outcome) => "row" in outcome),
@@ -90,7 +90,7 @@ export class LoaderFleet implements AsyncDisposable {
   async #load(ms: number): Promise<string> {
     const { isDown, row } = this;
     this.#loads++;
-    this.#most = Math.max(this.#most, ++this.#running);
+    this.#peak = Math.max(this.#peak, ++this.#running);
     this.#events.emit("load");
     await delay(ms);
     this.#running--;

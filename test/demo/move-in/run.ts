@@ -7,7 +7,7 @@ import { promisify } from "node:util";
 import type { Redis } from "ioredis";
 import { importsOf } from "../../../src/importer/index.js";
 import { BenchCluster } from "../../support/cluster.js";
-import { readFlags, runMain, say } from "../../support/command-line.js";
+import { log, readFlags, runMain } from "../../support/command-line.js";
 import { firstLineOf } from "../../support/machine.js";
 import { RedisProcess } from "../../support/redis-server.js";
 import { rounded } from "../../support/samples.js";
@@ -50,7 +50,7 @@ function start(program: string, args: readonly string[]): ChildProcess {
   return child;
 }
 
-class Move {
+class Migration {
   readonly shop = new Shop(flags.rows);
   readonly stages: Stage[] = [];
   readonly #cluster: BenchCluster;
@@ -72,7 +72,7 @@ class Move {
     const seconds = rounded((performance.now() - startedAt) / 1000);
     const slowestMs = Math.round(this.shop.slowestMs);
     this.stages.push({ stage, seconds, reads, hitRatio, loads, slowestMs });
-    say(`${stage}: ${hitRatio} % of ${reads} reads hit; slowest request ${slowestMs} ms`);
+    log(`${stage}: ${hitRatio} % of ${reads} reads hit; slowest request ${slowestMs} ms`);
   }
 
   /** Replaces the instances one after the other, as a deployment does. */
@@ -104,7 +104,7 @@ class Move {
   }
 
   /** Retries a command until it is accepted, and returns its duration in milliseconds. */
-  async turn(verb: "switch" | "back"): Promise<number> {
+  async changePhase(verb: "switch" | "back"): Promise<number> {
     const startedAt = performance.now();
     for (let tries = 1; ; tries++) {
       try {
@@ -112,7 +112,7 @@ class Move {
         return Math.round(performance.now() - startedAt);
       } catch (error) {
         if (tries === 10) throw error;
-        say((error as { stderr: string }).stderr.trim());
+        log((error as { stderr: string }).stderr.trim());
       }
     }
   }
@@ -123,8 +123,8 @@ class Move {
   }
 }
 
-async function play(cluster: BenchCluster, old: Redis) {
-  const move = new Move(cluster);
+async function runStages(cluster: BenchCluster, old: Redis) {
+  const move = new Migration(cluster);
   const onOld = () => ({ port: oldPort });
   const onCluster = (at: number): Address => {
     const port = basePort + 50 + (at % cluster.addresses.length);
@@ -145,20 +145,20 @@ async function play(cluster: BenchCluster, old: Redis) {
     await move.untilCopied(importer);
   };
   if (flags.kill) await move.stage("importer killed", replace);
-  const turns = { switchMs: 0, backMs: 0 };
+  const durations = { switchMs: 0, backMs: 0 };
   await move.stage("switch", async () => {
-    turns.switchMs = await move.turn("switch");
+    durations.switchMs = await move.changePhase("switch");
   });
   await move.stage("cluster alone", () => delay(5000));
   if (flags.kill) await move.stage("importer killed again", replace);
   await move.stage("back", async () => {
-    turns.backMs = await move.turn("back");
+    durations.backMs = await move.changePhase("back");
   });
   await move.stage("instances return", () => move.deploy(onOld));
   const { compared = 0, different = 0 } = (await move.status()) ?? {};
   await move.deploy(() => undefined);
   await move.shop.audit(old);
-  return { move, facts: { ...turns, compared, different } };
+  return { move, facts: { ...durations, compared, different } };
 }
 
 async function main(): Promise<void> {
@@ -176,20 +176,20 @@ async function main(): Promise<void> {
     basePort,
     leaseMs,
   });
-  const { move, facts } = await play(cluster, redis.client());
+  const { move, facts } = await runStages(cluster, redis.client());
   const { tally, findings } = move.shop;
-  const [alone, ...later] = move.stages;
+  const [baseline, ...later] = move.stages;
   const perThousand = ({ loads, reads }: Stage) => rounded((1000 * loads) / reads);
   const lowest = Math.min(...later.map(({ hitRatio }) => hitRatio));
-  const hitRatioDrop = Math.round(100 * Math.max(0, (alone?.hitRatio ?? 0) - lowest)) / 100;
+  const hitRatioDrop = Math.round(100 * Math.max(0, (baseline?.hitRatio ?? 0) - lowest)) / 100;
   const loadsAtOrigin = {
     total: tally.loads,
-    perThousandReadsBefore: alone ? perThousand(alone) : 0,
+    perThousandReadsBefore: baseline ? perThousand(baseline) : 0,
     perThousandReadsMost: Math.max(...later.map(perThousand)),
   };
   const wrong = tally.wrong + facts.different;
-  for (const finding of findings) say(finding);
-  say(
+  for (const finding of findings) log(finding);
+  log(
     `${server}: ${wrong} wrong answers, ${tally.errors} errors; hit ratio -${hitRatioDrop} points`,
   );
   const { reads, writes, errors } = tally;

@@ -118,7 +118,7 @@ export class Shop {
 
   async #change({ redis }: Caller, row: number): Promise<void> {
     const key = `row:${row}`;
-    await this.#alone(key, async () => {
+    await this.#exclusively(key, async () => {
       const version = (this.#rows[row] ?? 0) + 1;
       this.#rows[row] = version;
       await redis.del(key);
@@ -139,7 +139,7 @@ export class Shop {
   async #profile(redis: Redis, key: string, isChange: boolean): Promise<void> {
     const floor = this.#floors.get(key) ?? 0;
     if (!isChange) return this.#check(key, await redis.hget(key, "version"), floor);
-    await this.#alone(key, async () => {
+    await this.#exclusively(key, async () => {
       const results = await redis
         .multi()
         .hset(key, "version", floor + 1)
@@ -151,7 +151,7 @@ export class Shop {
     });
   }
 
-  async #alone(key: string, change: () => Promise<void>): Promise<void> {
+  async #exclusively(key: string, change: () => Promise<void>): Promise<void> {
     if (this.#busy.has(key)) return;
     this.#hold(key, -1);
     await change().finally(() => this.#hold(key, 1));

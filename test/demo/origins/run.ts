@@ -5,13 +5,13 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 import { noPostgres, postgresPrograms } from "../../origin/own-postgres.js";
-import { chosenParts, readFlags, runMain, say } from "../../support/command-line.js";
+import { chosenParts, log, readFlags, runMain } from "../../support/command-line.js";
 import { quantile, rounded } from "../../support/samples.js";
 import { exitCodes, verdictOf } from "../verdict.js";
-import { lateCounters } from "./late-counters.js";
 import { Scene } from "./scene.js";
 import { busyRows, storm } from "./storm.js";
-import { memoryMbMostOf } from "./worker-program.js";
+import { peakMemoryMbOf } from "./worker-program.js";
+import { measureWriteBehind } from "./write-behind.js";
 
 const updates = 300;
 /** Reads that each client has in progress while the cache is filled. */
@@ -42,7 +42,7 @@ async function updateToReaders(scene: Scene): Promise<{ p50: number; p99: number
     times.push(Math.max(...(await Promise.all(each))));
   }
   const [p50, p99] = [rounded(quantile(times, 0.5)), rounded(quantile(times, 0.99))];
-  say(`an UPDATE reaches all readers in ${p50} ms, p99 ${p99}`);
+  log(`an UPDATE reaches all readers in ${p50} ms, p99 ${p99}`);
   return { p50, p99 };
 }
 
@@ -57,19 +57,19 @@ async function bulk(scene: Scene, rows: number) {
   );
   const before = (await scene.cluster.client.admin.history()).length;
   await scene.postgres.sql("UPDATE users SET name = 'bulk'");
-  say(`${rows} rows are changed; the worker reads them`);
+  log(`${rows} rows are changed; the worker reads them`);
   const startedAt = performance.now();
   const seconds = () => Math.round((performance.now() - startedAt) / 1000);
-  while ((await scene.outdated(ids)) > 0) await delay(100);
-  say(`no client gets an old row after ${seconds()} s`);
+  while ((await scene.countStale(ids)) > 0) await delay(100);
+  log(`no client gets an old row after ${seconds()} s`);
   await scene.untilCaughtUp();
   const history = (await scene.cluster.client.admin.history()).slice(before);
   const leasesLost = history.filter(({ kind }) => /failover|cold-start/.test(kind)).length;
-  const wrong = await scene.outdated(ids);
-  say(`${wrong} items are wrong after ${seconds()} s; ${leasesLost} leases were lost`);
-  const nodes = ["n1", "n2", "n3"].map((id) => memoryMbMostOf(scene.cluster.program(id).pid));
-  const workers = scene.workers.map((worker) => worker.memoryMbMost);
-  say(`most memory, MB: nodes ${nodes.join(", ")}; workers ${workers.join(", ")}`);
+  const wrong = await scene.countStale(ids);
+  log(`${wrong} items are wrong after ${seconds()} s; ${leasesLost} leases were lost`);
+  const nodes = ["n1", "n2", "n3"].map((id) => peakMemoryMbOf(scene.cluster.program(id).pid));
+  const workers = scene.workers.map((worker) => worker.peakMemoryMb);
+  log(`most memory, MB: nodes ${nodes.join(", ")}; workers ${workers.join(", ")}`);
   return { rows, wrong, leasesLost };
 }
 
@@ -93,8 +93,8 @@ async function main(): Promise<void> {
   const updateToReadersMs = only.has("updates") ? await updateToReaders(scene) : null;
   const many = only.has("bulk") ? await bulk(scene, rows) : null;
   const chaos = only.has("chaos") ? await storm(scene, flags.seconds) : null;
-  if (chaos) say(`${chaos.wrong} items stayed wrong in ${chaos.seconds} s of chaos`);
-  const writeBehind = only.has("behind") ? await lateCounters(scene) : null;
+  if (chaos) log(`${chaos.wrong} items stayed wrong in ${chaos.seconds} s of chaos`);
+  const writeBehind = only.has("behind") ? await measureWriteBehind(scene) : null;
   const verdict = verdictOf({
     isCorrect: (many?.wrong ?? 0) + (chaos?.wrong ?? 0) + (writeBehind?.lost ?? 0) === 0,
     isDisrupted: (many?.leasesLost ?? 0) > 0,

@@ -7,9 +7,9 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import pg from "pg";
 import { type CacheClient, connect, json } from "../../../src/sdk/index.js";
-import { OwnPostgres } from "../../origin/own-postgres.js";
+import { TestPostgres } from "../../origin/own-postgres.js";
 import { BenchCluster } from "../../support/cluster.js";
-import { removeOnExit, say } from "../../support/command-line.js";
+import { log, removeOnExit } from "../../support/command-line.js";
 import { WorkerProgram } from "./worker-program.js";
 
 /** A row that clients load themselves (cache-aside). */
@@ -26,7 +26,7 @@ const clientCount = 4;
 const caughtUpMsMax = 10 * 60_000;
 
 export class Scene implements AsyncDisposable {
-  readonly postgres: OwnPostgres;
+  readonly postgres: TestPostgres;
   readonly cluster: BenchCluster;
   readonly rows: pg.Pool;
   /** Each has a near cache. The cluster's own client has none. */
@@ -34,7 +34,7 @@ export class Scene implements AsyncDisposable {
   readonly workers: readonly WorkerProgram[];
 
   private constructor(
-    postgres: OwnPostgres,
+    postgres: TestPostgres,
     cluster: BenchCluster,
     clients: readonly CacheClient[],
     config: string,
@@ -51,8 +51,8 @@ export class Scene implements AsyncDisposable {
    * @param leaseMs overrides the default lease duration, which may be too short for a busy machine
    */
   static async start(basePort: number, rows: number, leaseMs?: number): Promise<Scene> {
-    say(`starting PostgreSQL with ${rows} rows, 3 nodes and 2 workers`);
-    const postgres = await OwnPostgres.start({
+    log(`starting PostgreSQL with ${rows} rows, 3 nodes and 2 workers`);
+    const postgres = await TestPostgres.start({
       max_slot_wal_keep_size: "8GB",
       max_wal_size: "4GB",
     });
@@ -88,7 +88,7 @@ export class Scene implements AsyncDisposable {
     writeFileSync(config, JSON.stringify({ cache: endpoints, postgres: postgres.url, tables }));
     const scene = new Scene(postgres, cluster, clients, config);
     await scene.untilCaughtUp();
-    await scene.untilAllWork();
+    await scene.untilWorkersReady();
     return scene;
   }
 
@@ -108,12 +108,12 @@ export class Scene implements AsyncDisposable {
   }
 
   /** Waits until all workers serve requests from the nodes. */
-  async untilAllWork(): Promise<void> {
+  async untilWorkersReady(): Promise<void> {
     const { admin } = this.cluster.client;
     for (const startedAt = performance.now(); performance.now() - startedAt < caughtUpMsMax; ) {
       const workers = await admin.originWorkers().catch(() => []);
-      const able = workers.filter(({ writesFor }) => writesFor.length > 0);
-      if (able.length === this.workers.length) return;
+      const ready = workers.filter(({ writesFor }) => writesFor.length > 0);
+      if (ready.length === this.workers.length) return;
       await delay(100);
     }
     throw new Error("a worker did not come back");
@@ -129,7 +129,7 @@ export class Scene implements AsyncDisposable {
   }
 
   /** Counts cached users that differ from their current row. */
-  async outdated(ids: readonly number[]): Promise<number> {
+  async countStale(ids: readonly number[]): Promise<number> {
     const result = await this.rows.query<User>("SELECT * FROM users WHERE id = ANY($1)", [ids]);
     const names = new Map(result.rows.map(({ id, name }) => [id, name]));
     let wrong = 0;

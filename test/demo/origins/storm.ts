@@ -7,7 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { postgresPrograms } from "../../origin/own-postgres.js";
-import { removeOnExit, say } from "../../support/command-line.js";
+import { log, removeOnExit } from "../../support/command-line.js";
 import { accountsName, type Scene, usersName } from "./scene.js";
 import { ThroughWriters, throughRows } from "./through-writers.js";
 
@@ -48,7 +48,7 @@ export async function storm(scene: Scene, seconds: number): Promise<StormReport>
         .catch(() => undefined);
       wrong += inspection?.wrong ?? 0;
       compared += inspection?.compared ?? 0;
-      if (inspection?.wrong) say(`${namespace} stays wrong: ${inspection.wrongKeys.join(" ")}`);
+      if (inspection?.wrong) log(`${namespace} stays wrong: ${inspection.wrongKeys.join(" ")}`);
       await delay(100);
     }
   });
@@ -60,17 +60,17 @@ export async function storm(scene: Scene, seconds: number): Promise<StormReport>
   const killed = await killing;
   await scene.untilCaughtUp();
   await delay(1000);
-  wrong += await scene.outdated(Array.from({ length: busyRows }, (_, at) => at + 1));
-  await through.judgeTable();
+  wrong += await scene.countStale(Array.from({ length: busyRows }, (_, at) => at + 1));
+  await through.verifyTable();
   wrong += through.wrong.length;
-  for (const one of through.wrong.slice(0, examplesMax)) say(one);
+  for (const one of through.wrong.slice(0, examplesMax)) log(one);
   const { written, doubtful, refused, read } = through.counts;
-  say(`${compared} comparisons while ${killed} processes were killed`);
-  say(
+  log(`${compared} comparisons while ${killed} processes were killed`);
+  log(
     `${written} writes through the cache, ${doubtful} in doubt, ${refused} refused; ${read} reads`,
   );
   const errors = [...through.errors].toSorted(([, a], [, b]) => b - a);
-  for (const [text, count] of errors.slice(0, examplesMax)) say(`${count} × ${text}`);
+  for (const [text, count] of errors.slice(0, examplesMax)) log(`${count} × ${text}`);
   return { seconds, killed, wrong };
 }
 
@@ -111,10 +111,10 @@ async function killAtRandom(scene: Scene, ended: Promise<void>): Promise<number>
       await program.ended();
       await delay(1000);
       program.start();
-      await cluster.untilWhole();
+      await cluster.untilHealthy();
     } else {
       workers[killed % 2]?.kill();
-      await Promise.race([scene.untilAllWork(), over]);
+      await Promise.race([scene.untilWorkersReady(), over]);
     }
   }
 }

@@ -32,7 +32,7 @@ export class ThroughWriters {
     const sets = { deletes: new Set([0]), doubtful: new Set<number>(), refused: new Set<number>() };
     return { turn: 0, acknowledged: 0, ...sets };
   });
-  #isOver = false;
+  #isStopped = false;
   /** Counts of writes by outcome, and of reads. */
   readonly counts = { written: 0, doubtful: 0, refused: 0, read: 0 };
   /** How often writers received each error. */
@@ -45,7 +45,7 @@ export class ThroughWriters {
   }
 
   stop(): void {
-    this.#isOver = true;
+    this.#isStopped = true;
   }
 
   /** Writes and reads until {@link stop}. */
@@ -56,7 +56,7 @@ export class ThroughWriters {
   }
 
   /** Compares the table itself with what was acknowledged. */
-  async judgeTable(): Promise<void> {
+  async verifyTable(): Promise<void> {
     const { rows } = await this.#scene.rows.query<Account>("SELECT id, turn FROM accounts");
     const turns = new Map(rows.map((row) => [row.id, row.turn]));
     this.#rows.forEach((row, id) => {
@@ -66,7 +66,7 @@ export class ThroughWriters {
 
   async #write(client: CacheClient, first: number, step: number): Promise<void> {
     const accounts = client.namespace(accountsName, { codec: json<Account>() });
-    while (!this.#isOver) {
+    while (!this.#isStopped) {
       const id = first + step * Math.floor((Math.random() * throughRows) / step);
       const row = this.#rows[id];
       if (row === undefined) continue;
@@ -91,7 +91,7 @@ export class ThroughWriters {
 
   async #read(client: CacheClient): Promise<void> {
     const accounts = client.namespace(accountsName, { codec: json<Account>() });
-    while (!this.#isOver) {
+    while (!this.#isStopped) {
       const id = Math.floor(Math.random() * throughRows);
       const acknowledged = this.#rows[id]?.acknowledged ?? 0;
       try {
@@ -112,8 +112,8 @@ export class ThroughWriters {
     const isPossible = (one: number): boolean => {
       return !row.refused.has(one) && (one >= acknowledged || row.doubtful.has(one));
     };
-    const isRight = turn === undefined ? [...row.deletes].some(isPossible) : isPossible(turn);
-    if (isRight) return;
+    const isValid = turn === undefined ? [...row.deletes].some(isPossible) : isPossible(turn);
+    if (isValid) return;
     const isRefused = turn !== undefined && row.refused.has(turn);
     const got = turn === undefined ? "no row" : `turn ${turn}${isRefused ? " (refused)" : ""}`;
     this.wrong.push(`${where}: account ${id} has ${got} after ${acknowledged} was acknowledged`);

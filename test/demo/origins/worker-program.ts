@@ -26,8 +26,8 @@ export class WorkerProgram {
   }
 
   /** The current process's peak memory in MB; 0 if the system does not report it. */
-  get memoryMbMost(): number {
-    return memoryMbMostOf(this.#child.pid);
+  get peakMemoryMb(): number {
+    return peakMemoryMbOf(this.#child.pid);
   }
 
   #start(): ChildProcess {
@@ -40,7 +40,7 @@ export class WorkerProgram {
 }
 
 /** A process's peak memory in MB; 0 if the system does not report it. */
-export function memoryMbMostOf(pid: number | undefined): number {
+export function peakMemoryMbOf(pid: number | undefined): number {
   try {
     const [, kb = "0"] = /VmHWM:\s*(\d+)/.exec(readFileSync(`/proc/${pid}/status`, "utf8")) ?? [];
     return Math.round(Number(kb) / 1024);

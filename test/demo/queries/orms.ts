@@ -15,8 +15,8 @@ import { drizzleOn, drizzleQueries, drizzleTables } from "../../adapters/drizzle
 import { type Database, kyselyQueries, kyselyTables } from "../../adapters/kysely-queries.js";
 import { newPrisma } from "../../adapters/prisma-client.js";
 import { prismaQueries, prismaTables } from "../../adapters/prisma-queries.js";
-import type { OwnPostgres } from "../../origin/own-postgres.js";
-import { say } from "../../support/command-line.js";
+import type { TestPostgres } from "../../origin/own-postgres.js";
+import { log } from "../../support/command-line.js";
 
 type Run = () => PromiseLike<unknown> | undefined;
 /** Each query by its name, with the cache and without. */
@@ -82,7 +82,7 @@ function ormsOn(cache: CacheClient): Readonly<Record<"drizzle" | "kysely" | "pri
 
 /** For each ORM, whether all its results were the same and came from the cache. */
 export async function compareOrms(
-  postgres: OwnPostgres,
+  postgres: TestPostgres,
   cache: CacheClient,
   endpoints: readonly string[],
 ): Promise<Record<"drizzle" | "kysely" | "prisma", boolean>> {
@@ -115,7 +115,7 @@ export async function compareOrms(
     await worker.close();
     const count = Object.keys(pairs).length;
     const text = wrong.length === 0 ? "all the same" : `not the same: ${wrong.join(", ")}`;
-    say(`${name}: ${count} kinds of queries from the cache and from the database, ${text}`);
+    log(`${name}: ${count} kinds of queries from the cache and from the database, ${text}`);
     same[name as keyof typeof same] = wrong.length === 0;
   }
   return same;

@@ -2,7 +2,7 @@
 // reader may get a result that was invalidated before its query began.
 
 import { setTimeout as delay } from "node:timers/promises";
-import { say } from "../../support/command-line.js";
+import { log } from "../../support/command-line.js";
 import { quantile, rounded } from "../../support/samples.js";
 import { allTables, Psql, pages, plainTables, type Shop } from "./shop.js";
 
@@ -14,7 +14,7 @@ const pauseMs = 25;
  */
 const readsPerChange = 500;
 /** A slower pace for measuring invalidation delay, so that readers do not saturate the CPU. */
-const calmPauseMs = 200;
+const slowPauseMs = 200;
 
 const smallChange = "UPDATE notes SET page = page WHERE id = 2000";
 
@@ -38,10 +38,10 @@ class Floors {
       return `(SELECT COALESCE(min(turn), 0) FROM ${table} WHERE id <= ${pages}) AS ${table}`;
     });
     // The end of the WAL is read last, so it covers everything in the snapshot.
-    const look = `WITH seen AS MATERIALIZED (SELECT ${each.join(", ")})
+    const query = `WITH seen AS MATERIALIZED (SELECT ${each.join(", ")})
       SELECT *, pg_current_wal_insert_lsn()::text AS at FROM seen`;
     while (!this.isOver) {
-      const [row] = await this.#shop.postgres.sql<Record<string, number | string>>(look);
+      const [row] = await this.#shop.postgres.sql<Record<string, number | string>>(query);
       const { at, ...turns } = row ?? {};
       await this.#shop.invalidated(`${at}`, 10);
       await delay(10);
@@ -52,18 +52,18 @@ class Floors {
 
 /** Changes tables from outside the application, directly and through cascades. */
 async function change(shop: Shop, isOver: () => boolean, reads: () => number): Promise<number> {
-  const people = [new Psql(shop.postgres.url), new Psql(shop.postgres.url)];
+  const sessions = [new Psql(shop.postgres.url), new Psql(shop.postgres.url)];
   for (let turn = 1; ; turn++) {
     if (isOver()) {
-      for (const one of people) one.end();
+      for (const one of sessions) one.end();
       return turn;
     }
     const table = plainTables[turn % plainTables.length];
-    people[0]?.run(`UPDATE ${table} SET turn = turn + 1 WHERE id <= ${pages}`);
+    sessions[0]?.run(`UPDATE ${table} SET turn = turn + 1 WHERE id <= ${pages}`);
     // Inserts the next round's rows. The previous ones are deleted with their order.
     const rows = Array.from({ length: pages }, (_, page) => `(${page + 1}, ${turn}, ${page})`);
     const lines = rows.map((row) => row.replace(")", ", 1)"));
-    people[1]?.run(`BEGIN; DELETE FROM orders; INSERT INTO orders VALUES ${rows.join(", ")};
+    sessions[1]?.run(`BEGIN; DELETE FROM orders; INSERT INTO orders VALUES ${rows.join(", ")};
       INSERT INTO lines VALUES ${lines.join(", ")}; COMMIT`);
     do await delay(100);
     while (reads() < turn * readsPerChange && !isOver());
@@ -77,7 +77,7 @@ export async function delayP99(shop: Shop, samples: number): Promise<number> {
   /** The other samples also wait until PostgreSQL flushes what it logged after the commit. */
   const flushed: number[] = [];
   const isOver = () => times.length >= samples;
-  const reading = readAtPace(shop, calmPauseMs, isOver);
+  const reading = readAtPace(shop, slowPauseMs, isOver);
   while (!isOver()) {
     await client.query(smallChange);
     const doneAt = performance.now();
@@ -91,8 +91,8 @@ export async function delayP99(shop: Shop, samples: number): Promise<number> {
   }
   await Promise.all([reading, client.end()]);
   const p99 = rounded(quantile(times, 0.99));
-  say(`a change is invalidated in ${rounded(quantile(times, 0.5))} ms, p99 ${p99}`);
-  say(
+  log(`a change is invalidated in ${rounded(quantile(times, 0.5))} ms, p99 ${p99}`);
+  log(
     `p99 ${rounded(quantile(flushed, 0.99))} in the ${flushed.length} samples with a flushed WAL`,
   );
   return p99;
@@ -113,13 +113,13 @@ async function readAtPace(shop: Shop, everyMs: number, isOver: () => boolean): P
   return reads;
 }
 
-export type Judged = {
+export type StalenessResult = {
   readonly reads: number;
   readonly wrong: number;
 };
 
 /** Reads at least `readsMin` times, and counts stale results. */
-export async function judge(shop: Shop, readsMin: number): Promise<Judged> {
+export async function checkStaleness(shop: Shop, readsMin: number): Promise<StalenessResult> {
   const floors = new Floors(shop);
   let [reads, wrong] = [0, 0];
   const isOver = () => reads >= readsMin;
@@ -131,7 +131,7 @@ export async function judge(shop: Shop, readsMin: number): Promise<Judged> {
       const [row] = await shop.page(shop.db, table, page);
       if ((row?.turn ?? 0) < floor) {
         wrong++;
-        say(`${table} showed turn ${row?.turn} after turn ${floor} was invalidated`);
+        log(`${table} showed turn ${row?.turn} after turn ${floor} was invalidated`);
       }
       reads++;
       await delay(0);
@@ -143,7 +143,7 @@ export async function judge(shop: Shop, readsMin: number): Promise<Judged> {
   floors.isOver = true;
   // An idle database delays flushing the end of its WAL.
   const [changes] = await Promise.all([changing, following, shop.postgres.sql(smallChange)]);
-  say(`${reads} reads, ${wrong} too old, while psql made ${2 * changes} changes`);
+  log(`${reads} reads, ${wrong} too old, while psql made ${2 * changes} changes`);
   return { reads, wrong };
 }
 
@@ -155,15 +155,15 @@ export async function databaseShare(shop: Shop, seconds: number): Promise<number
     for (let page = 0; page < pages; page++) await shop.page(shop.db, table, page);
   }
   shop.asked = 0;
-  const person = new Psql(shop.postgres.url);
+  const session = new Psql(shop.postgres.url);
   const changes = setInterval(() => {
-    person.run(`UPDATE users SET turn = turn + 1 WHERE id <= ${pages}`);
+    session.run(`UPDATE users SET turn = turn + 1 WHERE id <= ${pages}`);
   }, 1000);
   const reads = await readAtPace(shop, pauseMs, isOver);
   clearInterval(changes);
-  person.end();
+  session.end();
   const share = shop.asked / reads;
-  say(`${shop.asked} of ${reads} queries reached the database: ${(100 * share).toFixed(2)} %`);
+  log(`${shop.asked} of ${reads} queries reached the database: ${(100 * share).toFixed(2)} %`);
   return Number(share.toFixed(4));
 }
 
@@ -182,6 +182,6 @@ export async function p50Ratio(shop: Shop, times: number): Promise<number> {
     await timed(direct, () => shop.page(shop.direct, table, 1));
   }
   const [fast, slow] = [quantile(cached, 0.5), quantile(direct, 0.5)];
-  say(`a cached query takes ${fast.toFixed(3)} ms, at the database ${slow.toFixed(3)} ms`);
+  log(`a cached query takes ${fast.toFixed(3)} ms, at the database ${slow.toFixed(3)} ms`);
   return Number((fast / slow).toFixed(3));
 }

@@ -7,9 +7,9 @@ import { parseArgs } from "node:util";
 import { noPostgres, postgresPrograms } from "../../origin/own-postgres.js";
 import { exitCodes, verdictOf } from "../verdict.js";
 import { compareOrms } from "./orms.js";
-import { databaseShare, delayP99, judge, p50Ratio } from "./readers.js";
+import { checkStaleness, databaseShare, delayP99, p50Ratio } from "./readers.js";
 import { Shop } from "./shop.js";
-import { tenantFigures, tenantTables } from "./tenants.js";
+import { measureTenants, tenantTables } from "./tenants.js";
 
 const shareMax = 0.02;
 const ratioMax = 0.2;
@@ -36,12 +36,12 @@ async function main(): Promise<void> {
   }
   const leaseMs = values.lease === undefined ? undefined : Number(values.lease);
   await using shop = await Shop.start(Number(values["base-port"]), leaseMs, tenantTables);
-  const { reads, wrong } = await judge(shop, Number(values.reads));
+  const { reads, wrong } = await checkStaleness(shop, Number(values.reads));
   const delayMsP99 = await delayP99(shop, Number(values.samples));
   await shop.restartApplication();
   const share = await databaseShare(shop, Number(values.seconds));
   const ratio = await p50Ratio(shop, ratioTurns);
-  const tenants = await tenantFigures(shop, Number(values.seconds));
+  const tenants = await measureTenants(shop, Number(values.seconds));
   const { client, addresses } = shop.cluster;
   const orms = await compareOrms(shop.postgres, client, addresses);
   const isCorrect = wrong === 0 && Object.values(orms).every(Boolean);

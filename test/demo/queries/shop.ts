@@ -17,9 +17,9 @@ import {
   type QueryBoard,
   queriesName,
 } from "../../../src/sdk/query-board.js";
-import { OwnPostgres, postgresPrograms } from "../../origin/own-postgres.js";
+import { postgresPrograms, TestPostgres } from "../../origin/own-postgres.js";
 import { BenchCluster } from "../../support/cluster.js";
-import { removeOnExit, say } from "../../support/command-line.js";
+import { log, removeOnExit } from "../../support/command-line.js";
 import { WorkerProgram } from "../origins/worker-program.js";
 
 /** Every row has a version, `turn`, which only increases. */
@@ -49,7 +49,7 @@ const setup = `
   CREATE PUBLICATION holdfast FOR ALL TABLES`;
 
 export class Shop implements AsyncDisposable {
-  readonly postgres: OwnPostgres;
+  readonly postgres: TestPostgres;
   readonly cluster: BenchCluster;
   db: Kysely<ShopTables>;
   /** The same without a cache. */
@@ -61,7 +61,7 @@ export class Shop implements AsyncDisposable {
   readonly #id: string;
 
   private constructor(parts: {
-    readonly postgres: OwnPostgres;
+    readonly postgres: TestPostgres;
     readonly cluster: BenchCluster;
     readonly client: CacheClient;
     readonly worker: WorkerProgram;
@@ -97,8 +97,8 @@ export class Shop implements AsyncDisposable {
     leaseMs: number | undefined,
     moreTables: string,
   ): Promise<Shop> {
-    say("starting PostgreSQL, 3 nodes and a worker");
-    const postgres = await OwnPostgres.start();
+    log("starting PostgreSQL, 3 nodes and a worker");
+    const postgres = await TestPostgres.start();
     await postgres.sql(`${moreTables}; ${setup}`);
     const cluster = await BenchCluster.start({ nodes: 3, basePort, leaseMs });
     const endpoints = [...cluster.addresses];
@@ -148,7 +148,7 @@ export class Shop implements AsyncDisposable {
   async invalidated(end: string, pollMs: number): Promise<void> {
     const position = async () => (await this.position().catch(() => undefined)) ?? "0/0";
     const deadline = performance.now() + timeoutMs;
-    while (numberOf(await position()) < numberOf(end)) {
+    while (parseLsn(await position()) < parseLsn(end)) {
       if (performance.now() > deadline) throw new Error(`the worker does not reach ${end}`);
       await delay(pollMs);
     }
@@ -199,7 +199,7 @@ function counted(connectionString: string, max: number, onQuery?: () => void): p
 }
 
 /** Parses an LSN, which PostgreSQL formats as two hexadecimal numbers. */
-function numberOf(position: string): number {
+function parseLsn(position: string): number {
   const [high = "0", low = "0"] = position.split("/");
   return Number.parseInt(high, 16) * 2 ** 32 + Number.parseInt(low, 16);
 }

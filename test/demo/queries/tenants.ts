@@ -3,12 +3,12 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 import { type Kysely, type RawBuilder, sql } from "kysely";
-import { say } from "../../support/command-line.js";
-import { processorUsOfThreads } from "../../support/machine.js";
+import { log } from "../../support/command-line.js";
+import { processCpuUs } from "../../support/machine.js";
 import { quantile } from "../../support/samples.js";
 import type { Shop } from "./shop.js";
 
-export type TenantFigures = {
+export type TenantMetrics = {
   readonly hitRatioAt20: number;
   readonly p50RatioAt20: number;
   readonly p50RatioAt200: number;
@@ -36,7 +36,7 @@ export const tenantTables = `
   CREATE TABLE events (id serial PRIMARY KEY)`;
 
 /** Each workload warms up for `seconds`, and is then measured for as long. */
-export async function tenantFigures(shop: Shop, seconds: number): Promise<TenantFigures> {
+export async function measureTenants(shop: Shop, seconds: number): Promise<TenantMetrics> {
   const unreadTableCpuPct = await unreadTableCpu(shop, seconds);
   const at20 = await readWhileChanging(shop, { changesPerSecond: 20, seconds });
   const at200 = await readWhileChanging(shop, { changesPerSecond: 200, seconds });
@@ -45,14 +45,14 @@ export async function tenantFigures(shop: Shop, seconds: number): Promise<Tenant
     p50RatioAt20: at20.p50Ratio,
     p50RatioAt200: at200.p50Ratio,
     unreadTableCpuPct,
-    ...(await writeFigures(shop, seconds)),
+    ...(await measureWrites(shop, seconds)),
   };
 }
 
-async function writeFigures(
+async function measureWrites(
   shop: Shop,
   seconds: number,
-): Promise<Pick<TenantFigures, "writeExtraMs" | "unreadWriteRatio">> {
+): Promise<Pick<TenantMetrics, "writeExtraMs" | "unreadWriteRatio">> {
   await using cached = shop.open<Tables>({});
   await using uncached = shop.open<Tables>(undefined);
   /** Alternates between both, so that they see the same load. */
@@ -78,10 +78,10 @@ async function writeFigures(
   };
   await warmUp("issues", false, whileReading);
   const [[adapted, direct]] = await whileReading();
-  say(`a write takes ${adapted.toFixed(2)} ms, ${direct.toFixed(2)} ms without the cache`);
+  log(`a write takes ${adapted.toFixed(2)} ms, ${direct.toFixed(2)} ms without the cache`);
   await warmUp("events", true, () => mediansOf(insert));
   const [unread, plain] = await mediansOf(insert);
-  say(`on an unread table ${unread.toFixed(2)} ms, ${plain.toFixed(2)} ms without the cache`);
+  log(`on an unread table ${unread.toFixed(2)} ms, ${plain.toFixed(2)} ms without the cache`);
   return {
     writeExtraMs: Number((adapted - direct).toFixed(2)),
     unreadWriteRatio: Number((unread / plain).toFixed(3)),
@@ -115,7 +115,7 @@ async function readWhileChanging(
   const [fast, slow] = [await p50Of(cached), await p50Of(uncached)];
   const hitRatio = Number((hits / (readsPerSecond * seconds)).toFixed(3));
   const medians = `p50 ${fast.toFixed(2)} ms cached, ${slow.toFixed(2)} ms uncached`;
-  say(`${changesPerSecond} changes a second: hit ratio ${hitRatio}, ${medians}`);
+  log(`${changesPerSecond} changes a second: hit ratio ${hitRatio}, ${medians}`);
   return { hitRatio, p50Ratio: Number((fast / slow).toFixed(3)) };
 }
 
@@ -132,7 +132,7 @@ async function timedRead(db: Kysely<Tables>): Promise<number> {
  */
 async function unreadTableCpu(shop: Shop, seconds: number): Promise<number> {
   const pids = ["n1", "n2", "n3"].map((id) => Number(shop.cluster.program(id).pid));
-  const usedUs = () => pids.reduce((sum, pid) => sum + processorUsOfThreads(pid), 0);
+  const usedUs = () => pids.reduce((sum, pid) => sum + processCpuUs(pid), 0);
   const cpuPct = async (work: () => Promise<void>): Promise<number> => {
     await work();
     const [before, startedAt] = [usedUs(), performance.now()];
@@ -142,7 +142,7 @@ async function unreadTableCpu(shop: Shop, seconds: number): Promise<number> {
   const insert = () => sql`INSERT INTO events DEFAULT VALUES`.execute(shop.direct);
   const idle = await cpuPct(() => delay(1000 * seconds));
   const busy = await cpuPct(() => atRate(200, seconds, insert));
-  say(
+  log(
     `the nodes use ${idle.toFixed(1)} % of a core idle, ${busy.toFixed(1)} % with unread inserts`,
   );
   return Number((busy - idle).toFixed(1));

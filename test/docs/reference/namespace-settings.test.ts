@@ -15,12 +15,12 @@ function acceptedValues(setting: NamespaceSetting): string {
   if (setting.name === "max_bytes") return "a size or `auto`";
   if (setting.name === "trusted_outage") return "a duration, `auto` or `none`";
   if (setting.kind === "toggle") return "`true`, `false`";
-  if (setting.kind === "choice") return setting.allowed.map((word) => `\`${word}\``).join(", ");
+  if (setting.kind === "choice") return setting.allowed.map((choice) => `\`${choice}\``).join(", ");
   if (setting.kind === "letters") return `letters of \`${setting.letters}\` or \`none\``;
   return `${kinds[setting.kind]}${setting.noneAllowed ? " or `none`" : ""}`;
 }
 
-function standard(setting: NamespaceSetting): string {
+function defaultText(setting: NamespaceSetting): string {
   if (setting.name === "trusted_outage")
     return code(configTexts(newNamespaceConfig)[setting.name] ?? "");
   const { kind } = setting;
@@ -34,7 +34,7 @@ function standard(setting: NamespaceSetting): string {
 
 it("lists every namespace setting with its values and default", () => {
   const rows = settingRows.map(([, setting]) => {
-    return [code(setting.name), setting.help, acceptedValues(setting), standard(setting)];
+    return [code(setting.name), setting.help, acceptedValues(setting), defaultText(setting)];
   });
   const heads = ["Setting", "Meaning", "Values", "Default"];
   expectSection("docs/reference/namespaces.md", "settings", table(heads, rows));

@@ -12,7 +12,7 @@ const voters = ["n1", "n2"].map((id) => member(id));
 
 function initialVoter() {
   const writes: { batch: StoreBatch; done: () => void }[] = [];
-  const world = { begun: 0, word: undefined as BootstrapStatus | undefined };
+  const world = { raftStarts: 0, peerStatus: undefined as BootstrapStatus | undefined };
   const ports = {
     logStore: {
       write: (batch: StoreBatch, done: () => void) => writes.push({ batch, done }),
@@ -26,12 +26,12 @@ function initialVoter() {
     raft: {
       membership: () => ({ voters: [], learners: [] }),
       status: () => ({ lastIndex: 0 }),
-      begin: () => world.begun++,
+      begin: () => world.raftStarts++,
     },
     calls: {
       serve: () => undefined,
       call: (_: unknown, done: (outcome: unknown) => void) =>
-        done({ kind: "answered", answer: world.word }),
+        done({ kind: "answered", answer: world.peerStatus }),
     },
     state: () => ({}),
     recovered: { agreed: voters, gone: [] },
@@ -42,20 +42,24 @@ function initialVoter() {
 
 it("joins Raft only after the bootstrap is durable", () => {
   const { driver, world, writes } = initialVoter();
-  world.word = { kind: "agreed", voters };
+  world.peerStatus = { kind: "agreed", voters };
   driver.tick(instant(1));
-  expect([writes.length, world.begun]).toEqual([1, 0]);
+  expect([writes.length, world.raftStarts]).toEqual([1, 0]);
   // A node with a term belongs to a group permanently.
   expect(decodeHardState(writes[0]?.batch.hardState ?? new Uint8Array()).term).toBe(1);
   writes[0]?.done();
-  expect([driver.isOpen, world.begun]).toEqual([false, 1]);
+  expect([driver.isOpen, world.raftStarts]).toEqual([false, 1]);
 });
 
 it("keeps waiting, without a second write, when another initial voter has lost its disk", () => {
   const { driver, world, writes } = initialVoter();
-  world.word = { kind: "new", self: member("n2", "empty"), names: voters.map(({ id }) => id) };
+  world.peerStatus = {
+    kind: "new",
+    self: member("n2", "empty"),
+    names: voters.map(({ id }) => id),
+  };
   driver.tick(instant(1));
   expect(writes).toHaveLength(1);
   writes[0]?.done();
-  expect([driver.isOpen, world.begun]).toEqual([true, 0]);
+  expect([driver.isOpen, world.raftStarts]).toEqual([true, 0]);
 });

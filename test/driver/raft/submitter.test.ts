@@ -26,9 +26,9 @@ function strandedNode(voters: readonly NodeId[], leader?: NodeId, state?: Contro
   const process = new SimProcess({ scheduler, random, observer });
   const clock = new SimClock({ scheduler, process, rate: 1, offset: 1000, wallOffset: 0 });
   const timers = new SimTimers({ scheduler, process, clock, random, lateMsMax: 0 });
-  const asked: NodeId[] = [];
+  const recipients: NodeId[] = [];
   const transport: Pick<PeerTransport, "send" | "onLoss" | "factsOf"> = {
-    send: (to) => asked.push(to) > 0,
+    send: (to) => recipients.push(to) > 0,
     onLoss: () => undefined,
     factsOf: () => undefined,
   };
@@ -53,12 +53,12 @@ function strandedNode(voters: readonly NodeId[], leader?: NodeId, state?: Contro
       calls.tick(clock.now());
     }
   };
-  return { submitter, asked, clock, run };
+  return { submitter, recipients, clock, run };
 }
 
 it("tries every voter within a second, since followers cannot reply to an unknown node", () => {
   const voters = [nodeId("n1"), nodeId("n2"), nodeId("n3")];
-  const { submitter, asked, clock, run } = strandedNode(voters);
+  const { submitter, recipients, clock, run } = strandedNode(voters);
   const submission = {
     command: { kind: "delete-namespace", name: "any" },
     requestId: undefined,
@@ -67,11 +67,11 @@ it("tries every voter within a second, since followers cannot reply to an unknow
   } as const;
   submitter.submit(submission, () => undefined);
   run(900);
-  expect(new Set(asked)).toEqual(new Set(voters));
+  expect(new Set(recipients)).toEqual(new Set(voters));
 });
 
 it("definitely refuses an admin command before its deadline if there is no leader", () => {
-  const { submitter, asked, clock, run } = strandedNode([nodeId("n1"), nodeId("n2")]);
+  const { submitter, recipients, clock, run } = strandedNode([nodeId("n1"), nodeId("n2")]);
   const ended: Submitted[] = [];
   const submission = {
     command: { kind: "delete-namespace", name: "any" },
@@ -85,12 +85,12 @@ it("definitely refuses an admin command before its deadline if there is no leade
   expect(ended).toEqual([]);
   run(200);
   expect(ended).toMatchObject([{ ok: false, error: { code: "NO_LEADER", outcome: "refused" } }]);
-  expect(asked).toEqual([]);
+  expect(recipients).toEqual([]);
 });
 
 it("does not flood a slow leader with retries", () => {
   const leader = nodeId("n1");
-  const { submitter, asked, run } = strandedNode([leader], leader);
+  const { submitter, recipients, run } = strandedNode([leader], leader);
   const offerAll = () => {
     for (let shard = 0; shard < 1600; shard++) {
       submitter.submitOnce({ kind: "delete-namespace", name: `${shard}` }, 0);
@@ -101,10 +101,10 @@ it("does not flood a slow leader with retries", () => {
     offerAll();
     run(200);
   }
-  expect(asked).toHaveLength(limits.offersMax);
+  expect(recipients).toHaveLength(limits.offersMax);
   run(400);
   offerAll();
-  expect(asked).toHaveLength(2 * limits.offersMax);
+  expect(recipients).toHaveLength(2 * limits.offersMax);
 });
 
 it("confirms an existing registration without a new log entry", () => {
@@ -143,7 +143,7 @@ it("rejects a command above the current cluster version without crashing", () =>
 
 it("rejects a command that no node could decode, and sends it nowhere", () => {
   const leader = nodeId("n1");
-  const { submitter, asked, clock } = strandedNode([leader], leader);
+  const { submitter, recipients, clock } = strandedNode([leader], leader);
   const ended: Submitted[] = [];
   const commands = [
     { kind: "change-settings", change: { onHomeLost: "never" } },
@@ -159,5 +159,5 @@ it("rejects a command that no node could decode, and sends it nowhere", () => {
     return { result: { code: "INVALID_ARGUMENT", message: expect.stringMatching(message) } };
   };
   expect(ended).toMatchObject([rejected(/onHomeLost is "never"/), rejected(/id is not a whole/)]);
-  expect(asked).toEqual([]);
+  expect(recipients).toEqual([]);
 });

@@ -18,66 +18,66 @@ function namespace(number: number, version = number): NamespaceRecord {
 /** A primary with `count` namespaces, which counts its config lookups in the store. */
 function primaryWith(count: number) {
   const names = Array.from({ length: count }, (_, at) => namespace(100 + at));
-  let present: ControlState = {
+  let current: ControlState = {
     ...state,
     appliedIndex: 5000,
     namespaces: new Map(names.map((one) => [one.name, one])),
   };
   const { driver } = primary();
-  driver.logConfigs(present, instant(1));
-  const asked = { configs: 0, lists: 0 };
+  driver.logConfigs(current, instant(1));
+  const lookups = { configs: 0, lists: 0 };
   const { store } = driver;
   const { configOf, namespaces } = store;
   store.configOf = (id) => {
-    asked.configs++;
+    lookups.configs++;
     return configOf.call(store, id);
   };
   store.namespaces = () => {
-    asked.lists++;
+    lookups.lists++;
     return namespaces.call(store);
   };
   /** Applies a change as the shard table does, and returns the number of records logged. */
   const change = (edit: (namespaces: Map<string, NamespaceRecord>) => void): number => {
-    const before = present.namespaces;
+    const before = current.namespaces;
     const after = new Map(before);
     edit(after);
-    present = { ...present, appliedIndex: present.appliedIndex + 1, namespaces: after };
+    current = { ...current, appliedIndex: current.appliedIndex + 1, namespaces: after };
     const logged = driver.replica.last();
     const latest = { before, update: namespaceUpdate(after, before) };
-    driver.logConfigs(present, instant(1), latest);
+    driver.logConfigs(current, instant(1), latest);
     return driver.replica.last() - logged;
   };
-  return { driver, change, asked, present: () => present };
+  return { driver, change, lookups, current: () => current };
 }
 
 it.each([10, 100])("visits only the changed ones of %i namespaces", (count) => {
-  const { driver, change, asked } = primaryWith(count);
+  const { driver, change, lookups } = primaryWith(count);
   expect(driver.store.namespaces()).toHaveLength(count);
-  asked.lists = 0;
+  lookups.lists = 0;
   expect(change((all) => all.set("n7", namespace(7)))).toBe(1);
   expect(change((all) => all.set("n7", namespace(7, 8)))).toBe(1);
   expect(change((all) => all.set("n7", { ...namespace(7, 8), effectiveVersion: 8 }))).toBe(0);
   expect(change((all) => all.delete("n7"))).toBe(1);
-  expect(asked.lists).toBe(0);
-  expect(asked.configs).toBeLessThan(10);
+  expect(lookups.lists).toBe(0);
+  expect(lookups.configs).toBeLessThan(10);
   expect(driver.store.namespaces()).toHaveLength(count);
 });
 
 it("visits all namespaces after missing a change", () => {
-  const { driver, change, present } = primaryWith(3);
-  const missed = new Map(present().namespaces).set("n7", namespace(7));
-  driver.logConfigs({ ...present(), namespaces: missed }, instant(1));
+  const { driver, change, current } = primaryWith(3);
+  const missed = new Map(current().namespaces).set("n7", namespace(7));
+  driver.logConfigs({ ...current(), namespaces: missed }, instant(1));
   expect(change((all) => all.delete("n100"))).toBe(2);
   expect(driver.store.namespaces().map(({ name }) => name)).toEqual(["n101", "n102"]);
 });
 
 it("logs missing configurations at a new epoch, and reduced budgets after a split", () => {
-  const { driver, present } = primaryWith(3);
+  const { driver, current } = primaryWith(3);
   const halves = shard(6, [self, backup], {
     slots: { lo: shard(6, []).slots.lo, hi: 8191 as never },
   });
   const before = driver.store.namespaces().map(({ shareBytes }) => shareBytes);
-  driver.configure({ ...halves, epoch: 6 as never, ordinal: 2 }, present(), instant(2));
+  driver.configure({ ...halves, epoch: 6 as never, ordinal: 2 }, current(), instant(2));
   const after = driver.store.namespaces().map(({ shareBytes }) => shareBytes);
   expect(after).toEqual(before.map((bytes) => bytes / 2));
 });

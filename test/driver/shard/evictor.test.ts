@@ -15,7 +15,7 @@ it("replicates evictions before the write that waited for them", () => {
   const drivers = new Map([[shardId(0), victim as never]]);
   const evictor = new Evictor(engine as never, drivers, memory as never, () => log("replicate"));
   const error = new CacheError("OVERLOADED", "no room");
-  evictor.waits.add({ call: {} as never, bytes: 1, error, again: () => log("write") });
+  evictor.waits.add({ call: {} as never, bytes: 1, error, retry: () => log("write") });
   evictor.settle(instant(0));
   expect(events).toEqual(["evict", "replicate", "write"]);
 });

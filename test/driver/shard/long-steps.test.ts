@@ -5,7 +5,7 @@ import { utf8 } from "../../../src/base/bytes.js";
 import { instant } from "../../../src/base/time.js";
 import { createCacheEngine } from "../../../src/cache/cache-engine.js";
 import { LongSteps } from "../../../src/driver/shard/long-steps.js";
-import { spokenVersions } from "../../../src/model/cluster-version.js";
+import { supportedVersions } from "../../../src/model/cluster-version.js";
 import type { StepRequest } from "../../../src/model/data-request.js";
 import { IdentitySource } from "../../../src/model/identity-source.js";
 import { clientId, shardId } from "../../../src/model/ids.js";
@@ -13,7 +13,7 @@ import { limits } from "../../../src/model/limits.js";
 import type { StepProgram } from "../../../src/model/step.js";
 import { nodeTimers } from "../../../src/platform/node-timers.js";
 import { LogMemory } from "../../../src/replication/log-memory.js";
-import { backup, loneDriver, self, shard, state } from "./single-primary.js";
+import { backup, self, shard, standaloneDriver, state } from "./single-primary.js";
 
 it("rejects only the waiting request whose client has disconnected", () => {
   const longSteps = new LongSteps({
@@ -22,7 +22,7 @@ it("rejects only the waiting request whose client has disconnected", () => {
     timers: nodeTimers,
     stepRunner: { start: () => expect.unreachable() },
   });
-  const driver = loneDriver({ longSteps });
+  const driver = standaloneDriver({ longSteps });
   const identities = new IdentitySource(clientId("c"));
   const [staying, leaving] = [identities.next(), identities.next()];
   const responses: unknown[] = [];
@@ -55,8 +55,8 @@ it("holds a large reply until the lease that lapsed during its commit is renewed
     return new Uint8Array(limits.stepResultBytesMax + 1);
   };
   const engine = createCacheEngine({ steps });
-  engine.setClusterVersion(spokenVersions.newest);
-  const driver = loneDriver({ store: engine.open(shardId(0)), hasLease: () => hasLease });
+  engine.setClusterVersion(supportedVersions.newest);
+  const driver = standaloneDriver({ store: engine.open(shardId(0)), hasLease: () => hasLease });
   driver.configure(shard(5, [self, backup]), state, instant(0));
   const responses: boolean[] = [];
   const rest = { isRead: false, writeConcern: "async", identity: undefined } as const;

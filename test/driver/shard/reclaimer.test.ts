@@ -24,18 +24,18 @@ import { configRecord, emptyResult, setRequest } from "../../cache/requests.js";
 function node(dead: Map<ShardId, number>, costMs = (_freed: number) => 0, share = 1) {
   let now = 0;
   let worked = 0;
-  let freedInAll = 0;
-  let maxConcurrent = 0;
+  let totalFreed = 0;
+  let batchMax = 0;
   let longestMs = 0;
   const due: { at: number; work: () => void }[] = [];
   const reclaimer = new Reclaimer({
     shards: () => dead.keys(),
     reclaim: (shard, max) => {
       const freed = Math.min(max * share, dead.get(shard) ?? 0);
-      maxConcurrent = Math.max(maxConcurrent, freed);
+      batchMax = Math.max(batchMax, freed);
       dead.set(shard, (dead.get(shard) ?? 0) - freed);
       const began = worked;
-      for (let one = 0; one < freed; one++) worked += costMs(freedInAll++);
+      for (let one = 0; one < freed; one++) worked += costMs(totalFreed++);
       longestMs = Math.max(longestMs, worked - began);
       return freed;
     },
@@ -59,7 +59,7 @@ function node(dead: Map<ShardId, number>, costMs = (_freed: number) => 0, share 
     }
   };
   const left = () => [...dead.values()].reduce((a, b) => a + b, 0);
-  return { run, left, most: () => maxConcurrent, longestMs: () => longestMs };
+  return { run, left, largestBatch: () => batchMax, longestMs: () => longestMs };
 }
 
 it("keeps its pace when one call covers several ticks", () => {
@@ -71,10 +71,10 @@ it("keeps its pace when one call covers several ticks", () => {
 
 it("incrementally frees a million items that expire together within five seconds", () => {
   const dead = new Map(Array.from({ length: 64 }, (_, id) => [shardId(id), 15_625]));
-  const { run, left, most } = node(dead);
+  const { run, left, largestBatch } = node(dead);
   run(5000);
   expect(left()).toBe(0);
-  expect(most()).toBeLessThanOrEqual(1024);
+  expect(largestBatch()).toBeLessThanOrEqual(1024);
 });
 
 it("uses smaller batches while they are slow, as on the first run", () => {

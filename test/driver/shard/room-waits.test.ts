@@ -9,13 +9,13 @@ it("retries a few hundred writes per batch, in order", () => {
   const tried: number[] = [];
   const error = new CacheError("OVERLOADED", "room is being made");
   const wait = (name: number): void => {
-    const again = (): boolean => {
+    const retry = (): boolean => {
       tried.push(name);
       wait(name);
       return true;
     };
     const call = { now: instant(0), deadline: instant(1000), respond: () => undefined };
-    expect(waits.add({ call, bytes: 10, error, again })).toBe(true);
+    expect(waits.add({ call, bytes: 10, error, retry })).toBe(true);
   };
   for (let name = 0; name < 1000; name++) wait(name);
   waits.retry(instant(1));

@@ -22,63 +22,63 @@ function increment(requestSeq: number): DataRequest {
 const get: DataRequest = { kind: "get", namespace: "strict", key: utf8("k"), readMode: undefined };
 
 it("never refuses the retry of an applied write", () => {
-  const { driver, answers, send } = primary();
+  const { driver, responses, send } = primary();
   send(increment(1));
-  expect(answers).toEqual([]);
+  expect(responses).toEqual([]);
   driver.configure(shard(6, [self]), state, instant(20));
   driver.settleReplies();
-  expect(answers).toMatchObject([{ ok: false, error: { outcome: "indeterminate" } }]);
+  expect(responses).toMatchObject([{ ok: false, error: { outcome: "indeterminate" } }]);
   send(increment(1));
-  expect(answers[1]).toMatchObject({ ok: false, error: { code: "INDETERMINATE" } });
+  expect(responses[1]).toMatchObject({ ok: false, error: { code: "INDETERMINATE" } });
   send(increment(2));
-  expect(answers[2]).toMatchObject({ ok: false, error: { code: "NOT_ENOUGH_REPLICAS" } });
+  expect(responses[2]).toMatchObject({ ok: false, error: { code: "NOT_ENOUGH_REPLICAS" } });
 });
 
 it("reveals nothing that the replicas have not acknowledged (I11)", () => {
-  const { answers, send } = primary();
+  const { responses, send } = primary();
   send(increment(1));
   expect(send(get)).toBe(true);
-  expect(answers).toEqual([]);
+  expect(responses).toEqual([]);
 });
 
 it("needs a lease to serve and to release held replies", () => {
-  const { driver, answers, lease, send } = primary();
+  const { driver, responses, lease, send } = primary();
   send(increment(1));
   lease.held = false;
   expect(send(get)).toBe(false);
   driver.configure(shard(6, [self]), state, instant(20));
   driver.settleReplies();
-  expect(answers).toEqual([]);
+  expect(responses).toEqual([]);
   lease.held = true;
   driver.settleReplies();
-  expect(answers).toHaveLength(1);
+  expect(responses).toHaveLength(1);
 });
 
 it("fails pending requests as indeterminate when the primary changes", () => {
-  const { driver, answers, send } = primary();
+  const { driver, responses, send } = primary();
   send(increment(1));
   send(get);
   const taken = { epoch: epoch(9), ordinal: 2, primary: backup, beginning: "kept" } as const;
   driver.configure(shard(9, [backup], { ...taken, backups: [self] }), state, instant(30));
-  expect(answers).toMatchObject([
+  expect(responses).toMatchObject([
     { ok: false, error: { code: "INDETERMINATE" } },
     { ok: false, error: { code: "STALE_EPOCH", outcome: "refused" } },
   ]);
 });
 
 it("fails pending requests at their deadline", () => {
-  const { driver, answers, send } = primary();
+  const { driver, responses, send } = primary();
   send(increment(1));
   send(get);
   driver.tick(instant(1001));
-  expect(answers).toMatchObject([
+  expect(responses).toMatchObject([
     { ok: false, error: { code: "INDETERMINATE" } },
     { ok: false, error: { code: "DEADLINE_EXCEEDED" } },
   ]);
 });
 
 it("serves nothing at an epoch that it released (I13)", () => {
-  const { driver, answers, lease, send } = primary();
+  const { driver, responses, lease, send } = primary();
   send(increment(1));
   lease.held = false;
   driver.configure(shard(6, [self]), state, instant(20));
@@ -87,6 +87,6 @@ it("serves nothing at an epoch that it released (I13)", () => {
   driver.settleReplies();
   lease.held = true;
   driver.settleReplies();
-  expect(answers).toMatchObject([{ ok: false, error: { code: "INDETERMINATE" } }]);
+  expect(responses).toMatchObject([{ ok: false, error: { code: "INDETERMINATE" } }]);
   expect(send(get)).toBe(false);
 });

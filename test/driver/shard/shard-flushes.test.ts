@@ -30,12 +30,12 @@ const refused: RefusedRequest = {
 
 describe("the dirty items of a shard", () => {
   it("reach two in-sync replicas before the write is acknowledged", () => {
-    const { driver, answers, send } = primary();
+    const { driver, responses, send } = primary();
     send(write);
-    expect(answers).toEqual([]);
+    expect(responses).toEqual([]);
     driver.configure(shard(6, [self]), state, instant(20));
     send(write);
-    expect(answers[0]).toMatchObject({ ok: false, error: { code: "NOT_ENOUGH_REPLICAS" } });
+    expect(responses[0]).toMatchObject({ ok: false, error: { code: "NOT_ENOUGH_REPLICAS" } });
   });
 
   it("are sent once every in-sync replica has the batch, with a fence for all slots", () => {
@@ -67,20 +67,20 @@ describe("the dirty items of a shard", () => {
   });
 
   it("are listed if the origin refused them, and tried again or dropped on demand", () => {
-    const { driver, answers, send } = withDirtyItem();
+    const { driver, responses, send } = withDirtyItem();
     const refuse = (at: number): void => {
       const [flush] = driver.takeFlushes(behind, instant(at));
       const end: FlushEnd = { kind: "written", refused: new Map([[0, "no such column"]]) };
       flush?.ended(end, instant(at));
     };
-    answers.length = 0;
+    responses.length = 0;
     refuse(50);
     expect(driver.takeFlushes(behind, instant(100))).toEqual([]);
     expect(driver.flushStats(instant(110))).toMatchObject([
       { namespace: "loose", waiting: 1, refused: 1 },
     ]);
     send(refused, 1000, 2000);
-    expect(answers[0]).toMatchObject({ reply: { items: [{ message: "no such column" }] } });
+    expect(responses[0]).toMatchObject({ reply: { items: [{ message: "no such column" }] } });
     send({ ...refused, action: "retry", key: utf8("k") }, 1000, 2000);
     refuse(1100);
     send({ ...refused, action: "drop" }, 1200, 2000);

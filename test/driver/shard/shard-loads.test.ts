@@ -70,21 +70,21 @@ function singlePrimary() {
     world.driver.tick(instant(now));
     world.driver.settleReplies();
   };
-  return { ...world, send, tick, all: () => world.answers.map(outcomeOf) };
+  return { ...world, send, tick, all: () => world.responses.map(outcomeOf) };
 }
 
 it("grants one lease and serves all waiters from its fill, sharing one buffer", () => {
-  const { send, answers, all } = singlePrimary();
+  const { send, responses, all } = singlePrimary();
   for (let i = 0; i < 4; i++) send(load());
   expect(all()).toEqual(["MISS lease"]);
-  send(fill(leaseOf(answers[0])));
+  send(fill(leaseOf(responses[0])));
   expect(all()).toEqual(["MISS lease", "STORED", "HIT v", "HIT v", "HIT v"]);
-  const values = answers.slice(2).map((one) => one.ok && one.reply.kind === "get" && one.reply);
+  const values = responses.slice(2).map((one) => one.ok && one.reply.kind === "get" && one.reply);
   expect(new Set(values).size).toBe(1);
 });
 
 it("serves a fresh hit immediately and counts each read once", () => {
-  const { driver, send, answers, all } = singlePrimary();
+  const { driver, send, responses, all } = singlePrimary();
   const seen: string[] = [];
   const [item, out] = [new PlainItem(), new ReadResult()];
   item.namespace = namespaceId(2);
@@ -97,7 +97,7 @@ it("serves a fresh hit immediately and counts each read once", () => {
   expect(at(10)).toBe(false);
   send(load(), 10);
   // Loads now take 100 ms, so a read in the last 100 ms of the TTL counts as close to expiry.
-  send(fill(leaseOf(answers[0]), { ttl: 60_000 }), 110);
+  send(fill(leaseOf(responses[0]), { ttl: 60_000 }), 110);
   expect([at(120), at(59_900)]).toEqual([true, false]);
   send(load(), 59_900);
   expect(seen).toEqual(["v"]);
@@ -119,19 +119,19 @@ it("keeps ticking while a caller waits, to enforce its deadline", () => {
 });
 
 it("grants the next waiter a lease after a failure, expiry or delete", () => {
-  const { send, answers, all, tick } = singlePrimary();
+  const { send, responses, all, tick } = singlePrimary();
   for (let i = 0; i < 4; i++) send(load({ waitMs: 5000 }), 10, 10_000);
-  send(fill(leaseOf(answers[0]), { loaded: { kind: "failed" } }));
+  send(fill(leaseOf(responses[0]), { loaded: { kind: "failed" } }));
   expect(all()).toEqual(["MISS lease", "ENDED", "MISS lease"]);
   tick(511);
   expect(all().slice(3)).toEqual(["MISS lease"]);
   send({ kind: "delete", namespace: "loose", key: utf8("k") }, 520);
   expect(all().slice(4)).toEqual(["delete", "MISS lease"]);
-  expect(new Set([0, 2, 3, 5].map((at) => leaseOf(answers[at]))).size).toBe(4);
+  expect(new Set([0, 2, 3, 5].map((at) => leaseOf(responses[at]))).size).toBe(4);
 });
 
 it("serves waiters from any write, and a late load only to its own caller", () => {
-  const { send, answers, all } = singlePrimary();
+  const { send, responses, all } = singlePrimary();
   send(load());
   send(load());
   const set = {
@@ -142,7 +142,7 @@ it("serves waiters from any write, and a late load only to its own caller", () =
   } as const;
   send({ ...set, loadStamp: undefined });
   expect(all()).toEqual(["MISS lease", "set", "HIT newer"]);
-  send(fill(leaseOf(answers[0])));
+  send(fill(leaseOf(responses[0])));
   send(load());
   expect(all().slice(3)).toEqual(["SUPERSEDED", "HIT newer"]);
 });
@@ -162,9 +162,9 @@ it("notifies a waiter before its deadline that the load is still running", () =>
 });
 
 it("serves a stale value during a reload to callers that accept one", () => {
-  const { send, answers, all, tick } = singlePrimary();
+  const { send, responses, all, tick } = singlePrimary();
   send(load());
-  send(fill(leaseOf(answers[0]), { ttl: 100, graceMs: 10_000 }));
+  send(fill(leaseOf(responses[0]), { ttl: 100, graceMs: 10_000 }));
   tick(200);
   const stale = { acceptStale: true } as const;
   send(load({ ...stale, lease: "none", waitMs: 0 }), 200);
@@ -172,30 +172,30 @@ it("serves a stale value during a reload to callers that accept one", () => {
   send(load(stale), 200);
   send(load(), 200);
   expect(all().slice(2)).toEqual(["STALE v", "STALE v lease", "STALE v"]);
-  send(fill(leaseOf(answers[3]), { loaded: { kind: "value", value: utf8("w") } }), 210);
+  send(fill(leaseOf(responses[3]), { loaded: { kind: "value", value: utf8("w") } }), 210);
   expect(all().slice(5)).toEqual(["STORED", "HIT w"]);
 });
 
 it("caches a negative result for loading reads only", () => {
-  const { send, answers, all } = singlePrimary();
+  const { send, responses, all } = singlePrimary();
   send(load());
   send(load());
-  send(fill(leaseOf(answers[0]), { loaded: { kind: "not-found" } }));
+  send(fill(leaseOf(responses[0]), { loaded: { kind: "not-found" } }));
   send({ kind: "get", namespace: "loose", key: utf8("k"), readMode: undefined });
   expect(all()).toEqual(["MISS lease", "STORED", "NEGATIVE", "MISS"]);
 });
 
 it("serves no waiter from a fill that replicas have not acknowledged (I11)", () => {
-  const { driver, send, answers } = primary();
+  const { driver, send, responses } = primary();
   const strict = { namespace: "strict", writeConcern: "insync" } as const;
   send(load({ namespace: "strict" }));
   send(load({ namespace: "strict" }));
-  send(fill(leaseOf(answers[0]), strict));
+  send(fill(leaseOf(responses[0]), strict));
   driver.settleReplies();
-  expect(answers.map(outcomeOf)).toEqual(["MISS lease"]);
+  expect(responses.map(outcomeOf)).toEqual(["MISS lease"]);
   driver.configure(shard(6, [self]), state, instant(20));
   driver.settleReplies();
-  expect(answers.map(outcomeOf)).toEqual(["MISS lease", "INDETERMINATE", "HIT v"]);
+  expect(responses.map(outcomeOf)).toEqual(["MISS lease", "INDETERMINATE", "HIT v"]);
 });
 
 it("rejects all waiters when the primary changes", () => {
@@ -211,34 +211,34 @@ it.each([
   ["clean", "STORED"],
   ["fenced", "SUPERSEDED"],
 ] as const)("honours the previous epoch's leases after a %s takeover: %s", (takeover, end) => {
-  const { driver, send, answers, all } = singlePrimary();
+  const { driver, send, responses, all } = singlePrimary();
   send(load());
   const next = { epoch: epoch(9), ordinal: 2, takeover, beginning: "kept", backups: [] } as const;
   driver.configure(shard(9, [self], next), state, instant(30));
-  send(fill(leaseOf(answers[0])), 40);
+  send(fill(leaseOf(responses[0])), 40);
   expect(all()[1]).toBe(end);
 });
 
 it("grants no lease to a caller that has disconnected", () => {
-  const { driver, send, answers, all } = singlePrimary();
+  const { driver, send, responses, all } = singlePrimary();
   send(load());
   const gone: Executed[] = [];
   const call = { deadline: instant(1000), now: instant(10), isWanted: () => false };
   driver.execute(load(), { ...call, respond: (executed) => gone.push(executed) });
   send(load());
-  send(fill(leaseOf(answers[0]), { loaded: { kind: "failed" } }));
+  send(fill(leaseOf(responses[0]), { loaded: { kind: "failed" } }));
   expect(all()).toEqual(["MISS lease", "ENDED", "MISS lease"]);
   expect(gone).toEqual([]);
 });
 
 it("revokes a load lease that was not delivered because the node's lease expired", () => {
-  const { driver, send, tick, lease, answers, all } = singlePrimary();
+  const { driver, send, tick, lease, responses, all } = singlePrimary();
   for (let i = 0; i < 3; i++) send(load({ waitMs: 5000, leaseMs: 5000 }), 10, 10_000);
   const before = driver.replica.last();
   // The lease ends after the next caller is granted the load, but before the response.
   const held = () => driver.replica.last() < before + 2;
   Object.defineProperty(lease, "held", { get: held, configurable: true });
-  send(fill(leaseOf(answers[0]), { loaded: { kind: "failed" } }), 20);
+  send(fill(leaseOf(responses[0]), { loaded: { kind: "failed" } }), 20);
   expect(all()).toEqual(["MISS lease", "ENDED", "STALE_EPOCH"]);
   Object.defineProperty(lease, "held", { value: true });
   tick(30);
@@ -246,21 +246,21 @@ it("revokes a load lease that was not delivered because the node's lease expired
 });
 
 it("keeps the queue of one key bounded", () => {
-  const { send, answers } = singlePrimary();
+  const { send, responses } = singlePrimary();
   send(load());
   for (let i = 0; i < limits.loadWaitersPerKeyMax; i++) send(load());
-  expect(answers).toHaveLength(1);
+  expect(responses).toHaveLength(1);
   send(load());
-  expect(outcomeOf(answers[1])).toBe("LOADING");
+  expect(outcomeOf(responses[1])).toBe("LOADING");
 });
 
 it("raises concurrency while loads store nothing, so that no waiter starves", () => {
-  const { send, answers, all } = singlePrimary();
+  const { send, responses, all } = singlePrimary();
   const callers = 15;
   for (let i = 0; i < callers; i++) send(load());
   const rounds: number[] = [];
   for (let received = 0; received < callers; ) {
-    const gets = answers.filter((one) => one.ok && one.reply.kind === "get");
+    const gets = responses.filter((one) => one.ok && one.reply.kind === "get");
     rounds.push(gets.length - received);
     received = gets.length;
     const holder = gets.findLast((one) => !Number.isNaN(leaseOf(one)));
@@ -271,14 +271,14 @@ it("raises concurrency while loads store nothing, so that no waiter starves", ()
 });
 
 it("returns to one loader once a load is stored", () => {
-  const { send, answers, all } = singlePrimary();
-  const fail = () => send(fill(leaseOf(answers.at(-1)), { loaded: { kind: "failed" } }));
+  const { send, responses, all } = singlePrimary();
+  const fail = () => send(fill(leaseOf(responses.at(-1)), { loaded: { kind: "failed" } }));
   for (let i = 0; i < 9; i++) send(load());
   fail();
-  send(fill(leaseOf(answers.at(-1))));
+  send(fill(leaseOf(responses.at(-1))));
   expect(all().slice(-7)).toEqual(Array(7).fill("HIT v"));
   send({ kind: "delete", namespace: "loose", key: utf8("k") });
-  const before = answers.length;
+  const before = responses.length;
   for (let i = 0; i < 9; i++) send(load());
   fail();
   expect(all().slice(before)).toEqual(["MISS lease", "ENDED", "MISS lease"]);

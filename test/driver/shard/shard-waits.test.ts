@@ -37,7 +37,7 @@ function shard(stepMs = 0) {
     run,
     clock,
   });
-  const ask = (name: string, waitedMs = 0): void => {
+  const pop = (name: string, waitedMs = 0): void => {
     const identity = { clientId: clientId(name), requestSeq: 1, ackedUpTo: 0 };
     const rest = { isRead: false, writeConcern: undefined, call: key, waitMs: 100, waitedMs };
     const respond: ShardCall["respond"] = (executed) => {
@@ -51,14 +51,14 @@ function shard(stepMs = 0) {
     waits.onRecords([written], instant(20));
     waits.serve();
   };
-  return { waits, ask, push, responses, gone, tries };
+  return { waits, pop, push, responses, gone, tries };
 }
 
 it("serves the longest waiters first, counting time waited on other nodes", () => {
-  const { ask, push, responses, tries } = shard();
-  ask("new");
-  ask("newer");
-  ask("moved", 50);
+  const { pop, push, responses, tries } = shard();
+  pop("new");
+  pop("newer");
+  pop("moved", 50);
   tries.count = 0;
   push(1);
   expect(responses).toEqual(["moved takes"]);
@@ -69,8 +69,8 @@ it("serves the longest waiters first, counting time waited on other nodes", () =
 });
 
 it("delivers nothing to disconnected callers", () => {
-  const { waits, ask, push, responses, gone } = shard();
-  for (const name of ["gone", "ended", "last"]) ask(name);
+  const { waits, pop, push, responses, gone } = shard();
+  for (const name of ["gone", "ended", "last"]) pop(name);
   gone.add("gone");
   waits.end({ clientId: clientId("ended"), requestSeq: 1 });
   push(1);
@@ -78,22 +78,22 @@ it("delivers nothing to disconnected callers", () => {
 });
 
 it("returns on timeout, and immediately when the shard moves", () => {
-  const { waits, ask, responses } = shard();
-  ask("a");
+  const { waits, pop, responses } = shard();
+  pop("a");
   waits.tick(instant(109));
   expect(responses).toEqual([]);
   waits.tick(instant(110));
   expect(responses).toEqual(["a nothing"]);
-  ask("b");
+  pop("b");
   waits.demote();
   expect(responses.at(-1)).toBe("b STALE_EPOCH");
   expect(waits.isAwaited).toBe(false);
 });
 
 it("wakes many waiters in batches, in FIFO order", () => {
-  const { waits, ask, push, responses } = shard(1);
+  const { waits, pop, push, responses } = shard(1);
   const names = Array.from({ length: 500 }, (_, at) => `c${at}`);
-  for (const name of names) ask(name);
+  for (const name of names) pop(name);
   push(250);
   push(250);
   expect(responses).toHaveLength(25);

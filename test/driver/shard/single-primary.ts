@@ -97,7 +97,7 @@ export function shard(
 }
 
 /** The driver of shard 0 on a node that has nothing else. */
-export function loneDriver(parts: Partial<ShardDriverOptions>): ShardDriver {
+export function standaloneDriver(parts: Partial<ShardDriverOptions>): ShardDriver {
   const driver: ShardDriver = new ShardDriver({
     copyOf: () => driver,
     send: () => undefined,
@@ -146,17 +146,17 @@ export function loneDriver(parts: Partial<ShardDriverOptions>): ShardDriver {
 
 /** A primary whose lease the test switches on and off. */
 export function primary() {
-  const answers: Executed[] = [];
+  const responses: Executed[] = [];
   const lease = { held: true };
   /** How often the driver has signaled pending work. */
   const marks = { count: 0 };
-  const driver = loneDriver({ hasLease: () => lease.held, dirty: () => void marks.count++ });
+  const driver = standaloneDriver({ hasLease: () => lease.held, dirty: () => void marks.count++ });
   driver.configure(shard(5, [self, backup]), state, instant(0));
   const send = (request: DataRequest, now = 10, deadline = 1000): boolean =>
     driver.execute(request, {
       deadline: instant(deadline),
       now: instant(now),
-      respond: (executed) => answers.push(executed),
+      respond: (executed) => responses.push(executed),
     });
-  return { driver, answers, lease, marks, send };
+  return { driver, responses, lease, marks, send };
 }

@@ -29,7 +29,7 @@ const argv = [
   ...scripts,
 ];
 /** Headers that declare more data than follows. */
-const heads = [
+const truncatedHeaders = [
   "*1\r\n$536870912\r\n",
   "*1048576\r\n",
   "*2\r\n$3\r\nGET\r\n$8388608\r\n",
@@ -41,8 +41,8 @@ const heads = [
 
 function request(random: Random): Buffer {
   const { name, arity, part } = random.pick(names);
-  const least = Math.abs(arity) - 1;
-  const count = random.chance(0.8) ? least + (arity < 0 ? random.between(0, 4) : 0) : 12;
+  const minArgs = Math.abs(arity) - 1;
+  const count = random.chance(0.8) ? minArgs + (arity < 0 ? random.between(0, 4) : 0) : 12;
   const args = Array.from({ length: count }, () => random.pick(argv));
   if (part !== "") args[0] = part;
   if (name.startsWith("eval") && random.chance(0.7))
@@ -56,6 +56,6 @@ function request(random: Random): Buffer {
 export function redisPipeline(random: Random, token: string | undefined): Buffer {
   const first = token === undefined ? "" : `AUTH ${token}\r\nSELECT 1\r\n`;
   const requests = Array.from({ length: random.between(1, 30) }, () => request(random));
-  if (random.chance(0.1)) requests.push(Buffer.from(random.pick(heads)));
+  if (random.chance(0.1)) requests.push(Buffer.from(random.pick(truncatedHeaders)));
   return Buffer.concat([Buffer.from(first), ...requests]);
 }

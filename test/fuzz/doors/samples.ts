@@ -108,21 +108,21 @@ export const httpRequest = (random: Random): Buffer =>
   );
 
 /** A copy with a few mutations: changed, deleted, repeated and inserted bytes. */
-export function mistaken(random: Random, bytes: Buffer): Buffer {
-  let made = Buffer.from(bytes);
-  for (let left = random.between(0, 6); left > 0 && made.length > 0; left--) {
-    const at = random.between(0, made.length - 1);
+export function mutate(random: Random, bytes: Buffer): Buffer {
+  let mutated = Buffer.from(bytes);
+  for (let left = random.between(0, 6); left > 0 && mutated.length > 0; left--) {
+    const at = random.between(0, mutated.length - 1);
     const length = random.between(1, 24);
-    const [before, rest] = [made.subarray(0, at), made.subarray(at)];
+    const [before, rest] = [mutated.subarray(0, at), mutated.subarray(at)];
     const kind = random.between(0, 4);
-    if (kind === 0) made[at] = random.between(0, 255);
-    else if (kind === 1) made = Buffer.concat([before, rest.subarray(length)]);
-    else if (kind === 2) made = Buffer.concat([before, rest.subarray(0, length), rest]);
-    else if (kind === 3) made = Buffer.from(before);
+    if (kind === 0) mutated[at] = random.between(0, 255);
+    else if (kind === 1) mutated = Buffer.concat([before, rest.subarray(length)]);
+    else if (kind === 2) mutated = Buffer.concat([before, rest.subarray(0, length), rest]);
+    else if (kind === 3) mutated = Buffer.from(before);
     else {
-      const invented = Buffer.from(Array.from({ length }, () => random.between(0, 255)));
-      made = Buffer.concat([before, invented, rest]);
+      const inserted = Buffer.from(Array.from({ length }, () => random.between(0, 255)));
+      mutated = Buffer.concat([before, inserted, rest]);
     }
   }
-  return made;
+  return mutated;
 }

@@ -3,7 +3,7 @@
 /** @throws {Error} when a value is not the expected one */
 export function same(what: string, actual: unknown, expected: unknown): void {
   if (actual === expected) return;
-  throw new Error(`${what}: found ${shown(actual)}, expected ${shown(expected)}`);
+  throw new Error(`${what}: found ${format(actual)}, expected ${format(expected)}`);
 }
 
 /** @throws {Error} if the condition is false */
@@ -11,7 +11,7 @@ export function check(what: string, holds: boolean): void {
   if (!holds) throw new Error(`it does not hold that ${what}`);
 }
 
-function shown(value: unknown): string {
+function format(value: unknown): string {
   const text = typeof value === "string" ? JSON.stringify(value) : String(value);
   return text.length <= 200 ? text : `${text.slice(0, 200)}… (${text.length} characters)`;
 }

@@ -2,13 +2,13 @@
 // each with its replicas on different nodes. A seed always produces the same steps.
 
 import { Random } from "../../../src/base/random.js";
-import { spokenVersions } from "../../../src/model/cluster-version.js";
+import { supportedVersions } from "../../../src/model/cluster-version.js";
 import { shardId } from "../../../src/model/ids.js";
 import { check, same } from "./check.js";
-import { Copies } from "./copies.js";
 import type { FuzzLimits } from "./fuzz-model.js";
 import { FuzzNode } from "./fuzz-node.js";
 import { FuzzShard } from "./fuzz-shard.js";
+import { Replicas } from "./replicas.js";
 import { type Swarm, swarmOf } from "./swarm.js";
 
 /** The failure, and the number of steps before it. */
@@ -36,13 +36,13 @@ export class Episode {
     const random = this.#random;
     const swarm = swarmOf(random);
     this.#swarm = swarm;
-    const version = seed % 2 === 0 ? spokenVersions.newest : spokenVersions.oldest;
+    const version = seed % 2 === 0 ? supportedVersions.newest : supportedVersions.oldest;
     const node = () => new FuzzNode(limits, swarm.pageBytes, version);
     const [a, b, c] = [node(), node(), node()];
     this.#nodes = [a, b, c];
     const rotations = [[a, b, c] as const, [b, c, a] as const, [c, a, b] as const];
     this.#shards = rotations.slice(0, swarm.shards).map((nodes, at) => {
-      const copies = new Copies(shardId(at), nodes, { random, isPrompt: swarm.isPrompt });
+      const copies = new Replicas(shardId(at), nodes, { random, isPrompt: swarm.isPrompt });
       return new FuzzShard(copies, { random, swarm, limits });
     });
   }
@@ -95,13 +95,13 @@ export class Episode {
  * cause.
  */
 export function shrink(seed: number, failure: Failure, every: number): Failure {
-  let least = failure;
+  let earliest = failure;
   let clean = Math.max(0, (Math.ceil(failure.step / every) - 1) * every);
-  while (least.step - clean > 1) {
-    const middle = Math.floor((clean + least.step) / 2);
+  while (earliest.step - clean > 1) {
+    const middle = Math.floor((clean + earliest.step) / 2);
     const rerun = new Episode(seed).run(middle, Number.POSITIVE_INFINITY);
     if (rerun === undefined) clean = middle;
-    else least = rerun;
+    else earliest = rerun;
   }
-  return least;
+  return earliest;
 }

@@ -3,9 +3,9 @@
 // may be freed at any later time, so only live ones are known exactly.
 
 import { NaiveDedupe } from "../../cache/naive-dedupe.js";
-import type { RuledModel } from "../../cache/naive-evaluate.js";
+import type { ModelView } from "../../cache/naive-evaluate.js";
 import {
-  isOver,
+  isPastGrace,
   type NaiveItem,
   type NaiveNamespace,
   naiveFootprint,
@@ -34,7 +34,7 @@ export type DeadItem = NaiveItem & { readonly killedAt: number };
 /** Hashes a key. Keys in the same hash bucket share a delete stamp. */
 export type HashOf = (namespace: number, key: string) => number;
 
-export class FuzzModel implements RuledModel {
+export class FuzzModel implements ModelView {
   readonly namespaces = new Map<string, FuzzNamespace>();
   readonly dedupe: NaiveDedupe;
   readonly alive = new Map<string, NaiveItem>();
@@ -143,7 +143,7 @@ export class FuzzModel implements RuledModel {
 
   /** Applies a TIME record. */
   pass(now: number, at: number): void {
-    this.#kill(at, (item) => isOver(item, now));
+    this.#kill(at, (item) => isPastGrace(item, now));
     this.dedupe.pass(now);
   }
 

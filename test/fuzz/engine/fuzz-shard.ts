@@ -12,13 +12,13 @@ import {
 } from "../../../src/model/ids.js";
 import { defaultNamespaceConfig } from "../../../src/model/namespace-config.js";
 import type { MutationRequest } from "../../../src/model/shard-store.js";
-import { decidedPlainly, readPlainly } from "../../cache/fast-path-forms.js";
+import { decideOnFastPath, readOnFastPath } from "../../cache/fast-path-forms.js";
 import { expectedOf } from "../../cache/naive-evaluate.js";
 import { configRecord, emptyResult } from "../../cache/requests.js";
+import { BudgetChecker, checkEvaluation, itemOf, text } from "./budget-checker.js";
 import { check, same } from "./check.js";
-import type { Copies } from "./copies.js";
 import { type FuzzLimits, FuzzModel, type FuzzNamespace } from "./fuzz-model.js";
-import { itemOf, Judge, judgeEvaluation, text } from "./judge.js";
+import type { Replicas } from "./replicas.js";
 import { RequestMaker } from "./request-maker.js";
 import { policies, type StepKind, type Swarm } from "./swarm.js";
 
@@ -28,12 +28,12 @@ const out = emptyResult();
 export type ShardStep = Exclude<StepKind, "tidy" | "starve">;
 
 export class FuzzShard {
-  readonly copies: Copies;
+  readonly copies: Replicas;
   readonly model: FuzzModel;
   readonly #random: Random;
   readonly #swarm: Swarm;
   readonly #requests: RequestMaker;
-  readonly #check: Judge;
+  readonly #check: BudgetChecker;
   /** The handler for each kind of step. Some ignore the namespace argument. */
   readonly #steps: Readonly<Record<ShardStep, (name: string) => void>> = {
     set: (name) => this.#mutate(this.#requests.set(name, this.model, this.copies.last)),
@@ -48,7 +48,7 @@ export class FuzzShard {
     wait: () => {
       this.copies.now += this.#random.between(0, this.#random.chance(0.01) ? 50_000 : 100);
     },
-    time: () => this.#pass(),
+    time: () => this.#logTime(),
     sweep: () => this.#sweep(),
     sweepAll: () => this.sweepAll(),
     configure: (name) => this.#configure(name),
@@ -63,12 +63,12 @@ export class FuzzShard {
   };
   #acked = 0;
   #configVersion = 0;
-  #namespacesMade = 0;
+  #namespaceCount = 0;
   /** The last step's request, for failure reports. */
   lastRequest: MutationRequest | string = "";
 
   constructor(
-    copies: Copies,
+    copies: Replicas,
     options: { readonly random: Random; readonly swarm: Swarm; readonly limits: FuzzLimits },
   ) {
     this.copies = copies;
@@ -78,7 +78,7 @@ export class FuzzShard {
     this.model = new FuzzModel(options.limits, (namespace, key) =>
       copies.primary.hashOf(this.#nameOf(namespace, key)),
     );
-    this.#check = new Judge(this.model, copies);
+    this.#check = new BudgetChecker(this.model, copies);
     for (const name of options.swarm.namespaces) this.#create(name);
   }
 
@@ -116,22 +116,22 @@ export class FuzzShard {
     const { id } = this.#namespace(name);
     const store = this.#random.chance(0.9) ? copies.primary : copies.backup;
     const bytes = this.#requests.keyBytes(key);
-    const asked = { namespace: namespaceId(id), key: bytes, time: copies.now as ShardTime };
+    const request = { namespace: namespaceId(id), key: bytes, time: copies.now as ShardTime };
     const isHit =
       copies.last % 2 === 0
-        ? readPlainly(store, asked, out)
-        : store.read(asked.namespace, bytes, asked.time, out);
+        ? readOnFastPath(store, request, out)
+        : store.read(request.namespace, bytes, request.time, out);
     const item = model.live(id, key, copies.now);
     same(`a hit of ${key}`, isHit, item !== undefined);
     if (item === undefined) {
-      check("a miss reveals the delete behind it", out.reveals >= model.deletedAt(id, key));
-      check("a miss reveals what happened", out.reveals <= copies.last);
+      check("a miss reveals the delete behind it", out.dependsOn >= model.deletedAt(id, key));
+      check("a miss reveals what happened", out.dependsOn <= copies.last);
       return;
     }
     same(`value of ${key}`, text(out.value), item.value);
     same(`version of ${key}`, out.version, item.version);
     same(`expiry of ${key}`, out.expiresAt, item.expiresAt);
-    same(`what ${key} reveals`, out.reveals, item.insync ? item.version : 0);
+    same(`what ${key} reveals`, out.dependsOn, item.insync ? item.version : 0);
   }
 
   #mutate(request: MutationRequest): void {
@@ -140,7 +140,7 @@ export class FuzzShard {
     const moment = { now: copies.now as ShardTime, last: copies.last as Sequence };
     const { clusterVersion } = copies;
     const expected = expectedOf(model, request, { ...moment, clusterVersion });
-    const plain = decidedPlainly(copies.primary, request, moment);
+    const plain = decideOnFastPath(copies.primary, request, moment);
     const evaluation = copies.primary.evaluate(request, moment);
     if (plain !== undefined) {
       const records = evaluation.kind === "apply" ? evaluation.records : [];
@@ -157,7 +157,7 @@ export class FuzzShard {
       this.#check.refusal(expected.put);
       return;
     }
-    judgeEvaluation(request, evaluation, expected);
+    checkEvaluation(request, evaluation, expected);
     if (evaluation.kind !== "apply") return;
     const put = expected.kind === "apply" ? expected.put : undefined;
     if (put !== undefined) this.#check.victims(put, evaluation.records.slice(0, -1));
@@ -188,7 +188,7 @@ export class FuzzShard {
     }
   }
 
-  #pass(): void {
+  #logTime(): void {
     const { copies, model } = this;
     const now = copies.now as ShardTime;
     model.pass(now, copies.log({ kind: "time", now }));
@@ -261,13 +261,13 @@ export class FuzzShard {
   }
 
   #create(name: string): void {
-    const id = ++this.#namespacesMade;
+    const id = ++this.#namespaceCount;
     const shareBytes = this.#swarm.shareBytesMax;
     const stamps = { all: 0, floor: 0, tags: new Map<string, number>() };
     const config = defaultNamespaceConfig;
-    const made = { id, name, config, shareBytes, shareItems: 0, generation: 1, ...stamps };
-    this.model.namespaces.set(name, made);
-    this.model.invalidate(id, this.copies.log(this.#configOf(made)));
+    const namespace = { id, name, config, shareBytes, shareItems: 0, generation: 1, ...stamps };
+    this.model.namespaces.set(name, namespace);
+    this.model.invalidate(id, this.copies.log(this.#configOf(namespace)));
   }
 
   #configOf(namespace: FuzzNamespace): DataRecord {

@@ -7,7 +7,7 @@ import {
   decodeResponse,
   encodeRequest,
 } from "../../../src/model/coordination/coordinate.js";
-import { decide, free, type LockState } from "../../../src/model/coordination/lock-queue.js";
+import { decide, type LockState, unlocked } from "../../../src/model/coordination/lock-queue.js";
 import { type PassedMarks, take } from "../../../src/model/coordination/sliding-window.js";
 import type { NamespaceConfig } from "../../../src/model/namespace-config.js";
 import type { StepItems } from "../../../src/model/step.js";
@@ -69,7 +69,7 @@ const request = { ttlMs: 1000, placeMs: 500, want: "take" } as const;
 
 describe("a lock", () => {
   it("has one holder at a time, in FIFO order, with increasing tokens", () => {
-    let state: LockState = free;
+    let state: LockState = unlocked;
     let fence = 0;
     const send = (owner: string, now: number, want: "take" | "renew" | "leave" = "take") => {
       const response = decide(state, { ...request, owner, want }, { now, nextFence: ++fence });

@@ -37,7 +37,7 @@ const nodeOf = (key: string) => (slotOfText(key) % 2 === 0 ? "a" : "b");
 const keyOf = (node: string, from: number): string => {
   for (let at = from; ; at++) if (nodeOf(`${at}`) === node) return `${at}`;
 };
-const terms = { signal: new AbortController().signal, onFailure: () => undefined };
+const options = { signal: new AbortController().signal, onFailure: () => undefined };
 const keys = (...names: readonly string[]) => {
   const targets = new Targets();
   for (const name of names) targets.addKey("users", name);
@@ -49,9 +49,9 @@ it("does not delay other keys while a node is unresponsive", async () => {
     return node === "b" ? new Promise(() => undefined) : Promise.resolve();
   });
   const done: number[] = [];
-  void invalidations.send(keys(keyOf("b", 0)), terms).then(() => done.push(0));
-  for (let turn = 1; turn <= 20; turn++) {
-    void invalidations.send(keys(keyOf("a", 100 * turn)), terms).then(() => done.push(turn));
+  void invalidations.send(keys(keyOf("b", 0)), options).then(() => done.push(0));
+  for (let round = 1; round <= 20; round++) {
+    void invalidations.send(keys(keyOf("a", 100 * round)), options).then(() => done.push(round));
     await vi.advanceTimersByTimeAsync(1);
   }
   expect(done).toEqual(Array.from({ length: 20 }, (_, at) => at + 1));
@@ -63,10 +63,10 @@ it("retries a failing cache at a rate independent of the backlog", async () => {
     if (isDown) throw new CacheError("NO_PRIMARY", "down");
   });
   const sent: Promise<void>[] = [];
-  for (let turn = 0; turn < 100; turn++) {
-    const targets = keys(...Array.from({ length: 10 }, (_, at) => `${10 * turn + at}`));
-    targets.addTag("users", `org:${turn % 10}`);
-    sent.push(invalidations.send(targets, terms));
+  for (let round = 0; round < 100; round++) {
+    const targets = keys(...Array.from({ length: 10 }, (_, at) => `${10 * round + at}`));
+    targets.addTag("users", `org:${round % 10}`);
+    sent.push(invalidations.send(targets, options));
     await vi.advanceTimersByTimeAsync(100);
   }
   // Three lanes with two requests each, twice a second.
@@ -81,11 +81,11 @@ it("batches and deduplicates queued invalidations", async () => {
     await new Promise((resolve) => setTimeout(resolve, 50));
   });
   const sent: Promise<void>[] = [];
-  for (let turn = 0; turn < 5000; turn++) {
+  for (let round = 0; round < 5000; round++) {
     const targets = new Targets();
-    targets.addTag("users", `org:${turn % 100}`);
-    targets.addTag("accounts", `org:${turn % 100}`);
-    sent.push(invalidations.send(targets, terms));
+    targets.addTag("users", `org:${round % 100}`);
+    targets.addTag("accounts", `org:${round % 100}`);
+    sent.push(invalidations.send(targets, options));
   }
   await vi.advanceTimersByTimeAsync(200);
   await Promise.all(sent);
@@ -101,7 +101,10 @@ it("keeps in-flight requests within a node's limit", async () => {
     await new Promise((resolve) => setTimeout(resolve, 5));
     running--;
   });
-  const sent = invalidations.send(keys(...Array.from({ length: 5000 }, (_, at) => `${at}`)), terms);
+  const sent = invalidations.send(
+    keys(...Array.from({ length: 5000 }, (_, at) => `${at}`)),
+    options,
+  );
   await vi.advanceTimersByTimeAsync(1000);
   await sent;
   expect(max).toBe(4);
@@ -113,7 +116,7 @@ it("invalidates the whole namespace where the cache refuses a name", async () =>
   const { requests, invalidations } = cacheWith(async (node) => {
     if (node !== "whole") throw new CacheError("INVALID_ARGUMENT", "no such key can be");
   });
-  const sent = invalidations.send(keys("1"), terms);
+  const sent = invalidations.send(keys("1"), options);
   await vi.advanceTimersByTimeAsync(1000);
   await sent;
   expect(requests.map(({ node }) => node)).toEqual([nodeOf("1"), "whole"]);
@@ -129,7 +132,7 @@ it.each([
   for (const key of ["1", "2"]) {
     const targets = new Targets();
     targets.addKey(namespace, key);
-    const sent = invalidations.send(targets, { ...terms, onFailure });
+    const sent = invalidations.send(targets, { ...options, onFailure });
     await vi.runAllTimersAsync();
     await sent;
   }

@@ -10,7 +10,7 @@ it("reports the received position and can request a reply", () => {
   const [message, ...others] = statusMessages({
     received,
     confirmed: undefined,
-    wantsAnswer: true,
+    wantsResponse: true,
   });
   expect(others).toEqual([]);
   expect(message).toHaveLength(34);
@@ -21,7 +21,7 @@ it("reports the received position and can request a reply", () => {
 });
 
 it("confirms a position without remaining a synchronous standby candidate", () => {
-  const messages = statusMessages({ received, confirmed: 5n, wantsAnswer: false });
+  const messages = statusMessages({ received, confirmed: 5n, wantsResponse: false });
   expect(messages.map(positionsIn)).toEqual([
     [received, 5n, 5n],
     [received, 0n, 0n],

@@ -7,7 +7,7 @@ import { TableWatcher } from "../../../src/origin/cdc/table-watcher.js";
 import type { Database } from "../../../src/postgres/database.js";
 
 it("also waits for replicas to replay commits made after the schema snapshot", async () => {
-  const over = new AbortController();
+  const abort = new AbortController();
   // A transaction is open at first. Its commit ends at 200, and the replica has the log up to 150.
   const snapshots = ["7:8:7", "7:8:7", "8:8:"];
   let end = 100n;
@@ -40,10 +40,10 @@ it("also waits for replicas to replay commits made after the schema snapshot", a
     queried: () => [],
     onSettled: () => undefined,
     onFollowing: () => {
-      if (requested.length > 3) over.abort();
+      if (requested.length > 3) abort.abort();
     },
     onWaiting: () => undefined,
-    signal: over.signal,
+    signal: abort.signal,
   });
   await watcher.run().catch(() => undefined);
   expect(new Set(requested)).toEqual(new Set([200n]));

@@ -32,7 +32,7 @@ it.each([
   ["a socket error looks like a SQLSTATE", "EPIPE", true],
 ])(
   "determines whether a write may have happened when %s at its commit",
-  async (_what, code, isOpen) => {
+  async (_what, code, isUnknown) => {
     const source = sourceOf({
       rows: async () => [],
       transaction: async (_work: unknown, errorOf: (error: unknown) => unknown) => {
@@ -41,6 +41,6 @@ it.each([
     });
     const writing = source.write("7", undefined, new AbortController().signal);
     const error: unknown = await writing.catch((reason: unknown) => reason);
-    expect(error instanceof UnknownOutcome).toBe(isOpen);
+    expect(error instanceof UnknownOutcome).toBe(isUnknown);
   },
 );

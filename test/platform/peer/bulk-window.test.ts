@@ -35,10 +35,10 @@ it.each([
   // 10 and 2 Mbit/s: a heartbeat and its response must both pass well within a lease.
   { bytesPerMs: 1250, roundTripMs: 1, queuedMsMax: 120 },
   { bytesPerMs: 250, roundTripMs: 20, queuedMsMax: 300 },
-])("fills a link of $bytesPerMs B/ms and $roundTripMs ms with little queueing", (line) => {
-  const { share, queuedMsMax } = flood({ ...line, roundTripMs: () => line.roundTripMs });
+])("fills a link of $bytesPerMs B/ms and $roundTripMs ms with little queueing", (link) => {
+  const { share, queuedMsMax } = flood({ ...link, roundTripMs: () => link.roundTripMs });
   expect(share).toBeGreaterThan(0.9);
-  expect(queuedMsMax).toBeLessThan(line.queuedMsMax);
+  expect(queuedMsMax).toBeLessThan(link.queuedMsMax);
 });
 
 /** Sends small frames that never fill the window. Receipts arrive as soon as they are due. */

@@ -7,7 +7,7 @@ import { openGuard } from "../../../src/api/admission/guard.js";
 import { FrameListener } from "../../../src/api/grpc/session/frame-listener.js";
 import { SharedPort } from "../../../src/api/grpc/shared-port.js";
 import { peerServiceDefinition } from "../../../src/gen/services.js";
-import { spokenVersions } from "../../../src/model/cluster-version.js";
+import { supportedVersions } from "../../../src/model/cluster-version.js";
 import { type NodeId, nodeId } from "../../../src/model/ids.js";
 import { openWindow } from "../../../src/platform/peer/peer-window.js";
 import {
@@ -115,7 +115,7 @@ export async function startNode(
     address: `${self}.example:7401`,
     logger: silent,
     metrics,
-    facts: { versions: spokenVersions, holdsVersion: false, process: randomUUID() },
+    facts: { versions: supportedVersions, holdsVersion: false, process: randomUUID() },
     ...more,
   });
   const received: Node["received"] = [];

@@ -11,13 +11,13 @@ const supporting = (oldest: number, newest: number) => ({
   holdsVersion: false,
 });
 
-function greeter(self: NodeId, oldest: number, newest: number, version = oldest): Handshake {
-  const made = new Handshake(self, supporting(oldest, newest));
-  made.version = version;
-  return made;
+function handshakeOf(self: NodeId, oldest: number, newest: number, version = oldest): Handshake {
+  const handshake = new Handshake(self, supporting(oldest, newest));
+  handshake.version = version;
+  return handshake;
 }
 
-const onResponse = (from: Handshake, to: NodeId) =>
+const helloFacts = (from: Handshake, to: NodeId) =>
   factsOf(cache.v1.PeerHello.decode(cache.v1.PeerHello.encode(from.to(to)).finish()));
 
 /** The hello of the first release. */
@@ -29,12 +29,12 @@ describe("a node of the first release", () => {
   });
 
   it("is sent its own protocol number until the version is raised", () => {
-    const own = greeter(n1, 1, 2);
+    const own = handshakeOf(n1, 1, 2);
     expect(own.to(n2).protocol).toBe(1);
-    expect(own.blocker(n2, factsOf(firstHello))).toBeUndefined();
+    expect(own.rejectionReason(n2, factsOf(firstHello))).toBeUndefined();
     own.version = 2;
     expect(own.to(n2).protocol).toBe(2);
-    expect(own.blocker(n2, factsOf(firstHello))).toBe(
+    expect(own.rejectionReason(n2, factsOf(firstHello))).toBe(
       "the cluster has version 2, but the release on n2 supports only 1: install a compatible release",
     );
   });
@@ -42,16 +42,16 @@ describe("a node of the first release", () => {
 
 describe("releases that share a version", () => {
   it("connect regardless of what each knows about the cluster", () => {
-    const raised = greeter(n1, 1, 2, 2);
-    const fresh = greeter(n2, 2, 3);
-    expect(raised.blocker(n2, onResponse(fresh, n1))).toBeUndefined();
-    expect(fresh.blocker(n1, onResponse(raised, n2))).toBeUndefined();
+    const raised = handshakeOf(n1, 1, 2, 2);
+    const fresh = handshakeOf(n2, 2, 3);
+    expect(raised.rejectionReason(n2, helloFacts(fresh, n1))).toBeUndefined();
+    expect(fresh.rejectionReason(n1, helloFacts(raised, n2))).toBeUndefined();
   });
 
   it("disconnect when one does not support the cluster version", () => {
-    const raised = greeter(n1, 2, 3, 3);
-    const older = greeter(n2, 1, 2, 2);
-    expect(raised.blocker(n2, onResponse(older, n1))).toContain("on n2 supports 1 to 2");
-    expect(older.blocker(n1, onResponse(raised, n2))).toContain("on n2 supports 1 to 2");
+    const raised = handshakeOf(n1, 2, 3, 3);
+    const older = handshakeOf(n2, 1, 2, 2);
+    expect(raised.rejectionReason(n2, helloFacts(older, n1))).toContain("on n2 supports 1 to 2");
+    expect(older.rejectionReason(n1, helloFacts(raised, n2))).toContain("on n2 supports 1 to 2");
   });
 });

@@ -129,9 +129,9 @@ it("lets a control message overtake megabytes of bulk data on a slow link", asyn
   const probe = createServer();
   const port = await listening(probe);
   await new Promise((resolve) => probe.close(resolve));
-  const line = await LinkProxy.listen(port, b.port);
-  running.push({ stop: () => line.close() });
-  line.setShape({ kind: "throttle", bytesPerSecond: 2_000_000 });
+  const proxy = await LinkProxy.listen(port, b.port);
+  running.push({ stop: () => proxy.close() });
+  proxy.setShape({ kind: "throttle", bytesPerSecond: 2_000_000 });
   a.transport.setAddress(n2, `127.0.0.1:${port}`);
   await eventually(() => expect(a.transport.isConnected(n2)).toBe(true));
   const kib = 1024;
@@ -148,9 +148,9 @@ it("lets a control message overtake megabytes of bulk data on a slow link", asyn
 it("lets cross-region calls overtake replication on a slow link", async () => {
   const [a, b] = [await startNode(n1), await startNode(n2)];
   const port = await freePort();
-  const line = await LinkProxy.listen(port, b.port);
-  running.push({ stop: () => line.close() });
-  line.setShape({ kind: "throttle", bytesPerSecond: 2_000_000 });
+  const proxy = await LinkProxy.listen(port, b.port);
+  running.push({ stop: () => proxy.close() });
+  proxy.setShape({ kind: "throttle", bytesPerSecond: 2_000_000 });
   a.transport.setAddress(n2, `127.0.0.1:${port}`);
   a.transport.setRemote(n2, true);
   await eventually(() => expect(a.transport.isConnected(n2)).toBe(true));

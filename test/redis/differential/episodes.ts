@@ -47,8 +47,8 @@ export function generateEpisode(group: string, seed: number): Episode {
     const { name } = random.pick(random.chance(0.8) ? own : general);
     const syntax = generators[name];
     if (syntax === undefined) throw new Error(`${name} has no generator`);
-    const whole = [name.toUpperCase(), ...expand(syntax, random, values)];
-    return database !== databases.sharded && random.chance(0.1) ? malformed(whole, random) : whole;
+    const valid = [name.toUpperCase(), ...expand(syntax, random, values)];
+    return database !== databases.sharded && random.chance(0.1) ? malformed(valid, random) : valid;
   };
   const step = (_: unknown, index: number): Step => {
     if (index === 0) return { mode: "direct", commands: otherTypes };

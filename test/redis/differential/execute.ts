@@ -8,9 +8,9 @@ import type { Step } from "./episodes.js";
 import { type Command, isError, itemsOf, nameOf, type Reply } from "./messages.js";
 
 function keysOf(command: Command): string[] {
-  const described = itemCommand(utf8(nameOf(command).toLowerCase()));
-  if (described === undefined) return [];
-  return keyIndexesOf(described, command.map(bytesOf)).flatMap((at) => command[at] ?? []);
+  const spec = itemCommand(utf8(nameOf(command).toLowerCase()));
+  if (spec === undefined) return [];
+  return keyIndexesOf(spec, command.map(bytesOf)).flatMap((at) => command[at] ?? []);
 }
 
 /** The requests that carry the commands of a step. */

@@ -1,13 +1,13 @@
 // The argument syntax of every data command, in the notation of syntax.ts.
 
 /** More than any generated collection holds, so that one call scans it all. */
-export const wholeScan = "5000";
+export const fullScan = "5000";
 
 const expiry = "EX seconds | PX millis | EXAT date | PXAT datems";
 const set = `(string | counter) value [NX | XX | (IFEQ | IFNE) value] [GET] [${expiry} | KEEPTTL]`;
 const condition = "[NX | XX | GT | LT]";
 const fields = "FIELDS #{element}";
-const scan = `0 [MATCH glob] COUNT ${wholeScan}`;
+const scan = `0 [MATCH glob] COUNT ${fullScan}`;
 const side = "(LEFT | RIGHT)";
 const limit = "[LIMIT index index]";
 const zrange = `(zset index index [REV] | zset bound bound BYSCORE [REV] ${limit}

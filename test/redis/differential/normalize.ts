@@ -1,6 +1,6 @@
 // Removes from a reply what Redis leaves unspecified: order, random choices, times and internals.
 
-import { wholeScan } from "./generators.js";
+import { fullScan } from "./generators.js";
 import {
   type Command,
   has,
@@ -37,7 +37,7 @@ const sample: Rule = (reply, [, , count = "", withValues]) => {
 const scan =
   (width: number): Rule =>
   (reply, command) => {
-    if (!command.includes(wholeScan)) return "any page";
+    if (!command.includes(fullScan)) return "any page";
     const size = has(command, "NOVALUES") ? 1 : width;
     return withItems(reply, (items) => items.map((item) => sorted(item, size)));
   };

@@ -8,14 +8,14 @@ import { checkScript, runScript } from "../../../src/redis/lua/run-script.js";
 import { sample } from "../../../src/redis/types/random-elements.js";
 import { SmallMembers } from "../../../src/redis/types/small-collections.js";
 import { Work } from "../../../src/redis/types/work.js";
-import { stillWorld } from "../step-world.js";
+import { frozenEnv } from "../step-world.js";
 
 const run = (text: string) => {
   const source = Buffer.from(text);
   const world = {
     permits: () => 0,
     call: () => null,
-    budget: new ScriptBudget(stillWorld().clock),
+    budget: new ScriptBudget(frozenEnv().clock),
   };
   return runScript({ source, sha: digestOf(source), keys: [], args: [] }, world);
 };
@@ -114,7 +114,7 @@ describe("a script", () => {
       const world = {
         permits: () => 0,
         call: () => null,
-        budget: new ScriptBudget(stillWorld().clock),
+        budget: new ScriptBudget(frozenEnv().clock),
       };
       const script = { source: text(at), sha: digestOf(text(at)), keys: [], args: [] };
       expect(runScript(script, world)).toBe(at);
@@ -124,7 +124,7 @@ describe("a script", () => {
 
 it("samples distinct members uniformly", () => {
   const names = Array.from({ length: 10 }, (_, at) => `${at}`);
-  const { random } = stillWorld();
+  const { random } = frozenEnv();
   const times = new Map(names.map((name) => [name, 0]));
   for (let round = 0; round < 10_000; round++) {
     const chosen = sample(new SmallMembers(names), 3, { work: new Work(1000), random });

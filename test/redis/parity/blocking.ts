@@ -1,7 +1,7 @@
 // Redis parity cases for blocking commands: with data available, on timeout, and where blocking is
 // not allowed.
 
-export const sameWaits: Readonly<Record<string, string>> = {
+export const blockingCases: Readonly<Record<string, string>> = {
   "blocking commands that return promptly": `
     RPUSH l 1 2 3 4 5 6 7 8
     BLPOP l 0

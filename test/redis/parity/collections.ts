@@ -1,6 +1,6 @@
 // Redis parity cases: small lists and sorted sets, set algebra and bitmaps. See requests.ts.
 
-export const sameCollections: Readonly<Record<string, string>> = {
+export const collectionCases: Readonly<Record<string, string>> = {
   lists: `
     RPUSH l a b c
     LPUSH l z y

@@ -1,7 +1,7 @@
 // Redis parity cases: HyperLogLog, GEO, hash field expiry and keyspace notifications. See
 // requests.ts.
 
-export const sameEstimates: Readonly<Record<string, string>> = {
+export const extraCases: Readonly<Record<string, string>> = {
   hyperloglogs: `
     PFADD {h}a
     PFADD {h}a
@@ -45,7 +45,7 @@ export const sameEstimates: Readonly<Record<string, string>> = {
     LRANGE l 0 -1`,
 };
 
-export const samePlaces: Readonly<Record<string, string>> = {
+export const geoCases: Readonly<Record<string, string>> = {
   places: `
     GEOADD {g}a 13.361389 38.115556 Palermo 15.087269 37.502669 Catania
     GEOADD {g}a NX CH 13 38 Palermo 12.758489 38.788135 edge
@@ -86,7 +86,7 @@ export const samePlaces: Readonly<Record<string, string>> = {
 };
 
 /** Needs Redis 7.4. */
-export const sameFieldExpiry = `
+export const fieldExpiryCase = `
   HSET {h}a a 1 b 2 c 3 d 4
   HEXPIRE {h}none 10 FIELDS 1 a
   HEXPIREAT {h}a 4000000000 FIELDS 3 a b none
@@ -124,7 +124,7 @@ export const sameFieldExpiry = `
   HTTL {h}s FIELDS 1 a`;
 
 /** The last event is the expiry of `{k}last`. */
-export const sameEvents = `
+export const eventCase = `
   SET {k}s a
   SET {k}s b NX
   SET {k}s 1 EX 100

@@ -2,14 +2,14 @@
 // unspecified reply order are excluded.
 import { Random } from "../../../src/base/random.js";
 
-type Maker = (random: Random) => string;
+type Generate = (random: Random) => string;
 
 /** Numbers with few digits, so that many requests hit the same element. */
 const name = (random: Random) => `member:${random.between(0, 700)}`;
 const score = (random: Random) => `${random.between(-40, 40) / 4}`;
 const index = (random: Random) => `${random.between(-900, 900)}`;
 
-function range(random: Random, one: Maker): string {
+function range(random: Random, one: Generate): string {
   const bound = () => `${random.chance(0.3) ? "(" : ""}${one(random)}`;
   return `${bound()} ${bound()}`;
 }
@@ -23,7 +23,7 @@ const limit = (random: Random) =>
   random.chance(0.5) ? ` LIMIT ${random.between(0, 9)} ${random.between(-1, 20)}` : "";
 
 /** Requests on one collection, by its type. */
-const makers: Readonly<Record<string, readonly Maker[]>> = {
+const generators: Readonly<Record<string, readonly Generate[]>> = {
   "a large sorted set": [
     (random) => `ZADD z ${score(random)} ${name(random)} ${score(random)} ${name(random)}`,
     (random) => `ZADD z GT CH ${score(random)} ${name(random)}`,
@@ -103,7 +103,7 @@ const makers: Readonly<Record<string, readonly Maker[]>> = {
 };
 
 /** Fills a collection, so that it is already paged at the first request. */
-const beginnings: Readonly<Record<string, (at: number) => string>> = {
+const prefills: Readonly<Record<string, (at: number) => string>> = {
   "a large sorted set": (at) => `ZADD z ${at % 17} member:${at}`,
   "a large sorted set with equal scores": (at) => `ZADD z 0 member:${at}`,
   "a large hash": (at) => `HSET h member:${at} value:${at}`,
@@ -114,10 +114,10 @@ const beginnings: Readonly<Record<string, (at: number) => string>> = {
 const filled = 400;
 const requests = 900;
 
-export const sameLarge: Readonly<Record<string, string>> = Object.fromEntries(
-  Object.entries(makers).map(([type, all], seed) => {
+export const largeCases: Readonly<Record<string, string>> = Object.fromEntries(
+  Object.entries(generators).map(([type, all], seed) => {
     const random = new Random(seed + 1);
-    const first = Array.from({ length: filled }, (_, at) => beginnings[type]?.(at) ?? "");
+    const first = Array.from({ length: filled }, (_, at) => prefills[type]?.(at) ?? "");
     const more = Array.from({ length: requests }, () => random.pick(all)(random));
     const text = [...first, ...more].join("\n");
     // All keys are in one slot.

@@ -1,6 +1,6 @@
 // Redis parity cases: key listings and connection commands. See requests.ts.
 
-export const sameListings: Readonly<Record<string, string>> = {
+export const listingCases: Readonly<Record<string, string>> = {
   "SCAN and KEYS": `
     SCAN 0
     SET k v

@@ -10,11 +10,11 @@ import { eventually } from "../../eventually.js";
 import { RedisProcess, redisPrograms, redisVersion } from "../../support/redis-server.js";
 import { type RedisNode, startRedisNode } from "../redis-node.js";
 import { repliesIn } from "../resp-text.js";
-import { sameWaits } from "./blocking.js";
-import { sameEstimates, sameEvents, sameFieldExpiry, samePlaces } from "./extras.js";
-import { sameRequests } from "./requests.js";
-import { sameTogether } from "./single-slot.js";
-import { sameStreams } from "./streams.js";
+import { blockingCases } from "./blocking.js";
+import { eventCase, extraCases, fieldExpiryCase, geoCases } from "./extras.js";
+import { parityCases } from "./requests.js";
+import { singleSlotCases } from "./single-slot.js";
+import { streamCases } from "./streams.js";
 
 /** Returns a server's replies to these lines. The last line's reply marks the end. */
 function send(port: number, lines: readonly string[]): Promise<string[]> {
@@ -68,11 +68,11 @@ describe.skipIf(minor === undefined)("compared with redis-server", () => {
 
   it.each(
     Object.entries({
-      ...sameRequests,
-      ...sameWaits,
-      ...sameStreams,
-      ...sameEstimates,
-      ...samePlaces,
+      ...parityCases,
+      ...blockingCases,
+      ...streamCases,
+      ...extraCases,
+      ...geoCases,
     }),
   )("gives the same replies: %s", async (_name, text) => {
     const lines = text.trim().split(/\s*\n\s*/);
@@ -87,7 +87,7 @@ describe.skipIf(minor === undefined)("compared with redis-server", () => {
 
   it.skipIf(redis8 === undefined)("matches Redis 8 on hash field expiry", async () => {
     await using newer = await RedisProcess.start({ program: redis8?.program });
-    const lines = sameFieldExpiry.trim().split(/\s*\n\s*/);
+    const lines = fieldExpiryCase.trim().split(/\s*\n\s*/);
     expect(await send(listener.proxy, lines)).toEqual(await send(newer.port, lines));
   });
 
@@ -168,7 +168,7 @@ describe.skipIf(minor === undefined)("compared with redis-server", () => {
   });
 
   it("emits the same keyspace events", async () => {
-    const lines = sameEvents.trim().split(/\s*\n\s*/);
+    const lines = eventCase.trim().split(/\s*\n\s*/);
     const eventsAt = async (at: number): Promise<string[]> => {
       const subscriber = new Redis(at, "127.0.0.1");
       const events: string[] = [];
@@ -185,7 +185,7 @@ describe.skipIf(minor === undefined)("compared with redis-server", () => {
     expect(await eventsAt(listener.proxy)).toEqual(await eventsAt(port));
   });
 
-  it.each(Object.entries(sameTogether))(
+  it.each(Object.entries(singleSlotCases))(
     "gives the same replies in a single-slot database: %s",
     async (_name, text) => {
       await using client = await connect({ endpoints: [listener.endpoint], shared: false });

@@ -1,13 +1,13 @@
 // Commands to which Redis and Holdfast must give the same replies, in inline syntax. Each group
 // starts with an empty database and a new connection.
 
-import { sameCollections } from "./collections.js";
-import { sameLarge } from "./large.js";
-import { sameListings } from "./listings.js";
-import { sameScripts } from "./scripts.js";
+import { collectionCases } from "./collections.js";
+import { largeCases } from "./large.js";
+import { listingCases } from "./listings.js";
+import { scriptCases } from "./scripts.js";
 
-export const sameRequests: Readonly<Record<string, string>> = {
-  ...sameLarge,
+export const parityCases: Readonly<Record<string, string>> = {
+  ...largeCases,
   "SET and its options": `
     SET k v
     GET k
@@ -456,7 +456,7 @@ export const sameRequests: Readonly<Record<string, string>> = {
     SSCAN one x
     SPOP one
     EXISTS one`,
-  ...sameCollections,
-  ...sameListings,
-  ...sameScripts,
+  ...collectionCases,
+  ...listingCases,
+  ...scriptCases,
 };

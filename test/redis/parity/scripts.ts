@@ -1,6 +1,6 @@
 // Redis parity cases for scripts. See requests.ts.
 
-export const sameScripts: Readonly<Record<string, string>> = {
+export const scriptCases: Readonly<Record<string, string>> = {
   "scripts without declared keys": `
     EVAL "redis.call('set','k','1'); redis.call('incr','k'); return redis.call('get','k')" 0
     EVAL "return redis.call('mget','{k}1','k')" 0

@@ -1,6 +1,6 @@
 // Redis parity cases with cross-slot keys in a single-slot database.
 
-export const sameTogether: Readonly<Record<string, string>> = {
+export const singleSlotCases: Readonly<Record<string, string>> = {
   "commands on several keys": `
     MSET a 1 b 2 c 3
     MSETNX d 4 a 5

@@ -1,6 +1,6 @@
 // Redis parity cases for streams. See requests.ts.
 
-export const sameStreams: Readonly<Record<string, string>> = {
+export const streamCases: Readonly<Record<string, string>> = {
   "stream entries": `
     XADD s 1-1 a 1 b 2
     XADD s 1-1 a 1

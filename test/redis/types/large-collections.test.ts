@@ -8,9 +8,9 @@ import { createStepProgram } from "../../../src/redis/executor.js";
 import { decodeResult, PreparedCall } from "../../../src/redis/steps.js";
 import { SingleShard } from "../../cache/single-shard.js";
 import { type RedisNode, startRedisNode } from "../redis-node.js";
-import { stillWorld } from "../step-world.js";
+import { frozenEnv } from "../step-world.js";
 
-const steps = createStepProgram(stillWorld());
+const steps = createStepProgram(frozenEnv());
 
 /** Runs one command as a shard's primary does; returns the reply as the client gets it. */
 function run(shard: SingleShard, ...args: readonly string[]): string {
@@ -84,9 +84,9 @@ describe("a collection", () => {
     const edits = shard.records.slice(-200).flatMap(({ record }) => {
       return record.kind === "paged-group" ? record.pages : [];
     });
-    const whole = edits.filter(({ kind }) => kind === "write");
+    const rewrites = edits.filter(({ kind }) => kind === "write");
     expect(edits.length).toBeGreaterThan(400);
-    expect(whole.length).toBeLessThan(20);
+    expect(rewrites.length).toBeLessThan(20);
     expect(shardTime(replica.now)).toBe(shardTime(shard.now));
   });
 });

@@ -18,14 +18,14 @@ const values = fc.oneof(fc.nat(200), fc.nat(20_000)).map((length) => Buffer.allo
 it("is unaffected by the caller's later mutations and by later calls", () => {
   fc.assert(
     fc.property(fc.array(fc.tuple(keys, values), { maxLength: 60, size: "max" }), (calls) => {
-      const made = calls.map(([key, value]) => {
+      const encoded = calls.map(([key, value]) => {
         const wanted = cache.v1.SetRequest.encode({ key: Buffer.from(key), value }).finish();
         const borrowed = Buffer.from(value);
         const item = itemBytes(key, borrowed);
         borrowed.fill(255);
         return { item, wanted, slot: slotOf(Buffer.from(key)) };
       });
-      for (const { item, wanted, slot } of made) {
+      for (const { item, wanted, slot } of encoded) {
         expect(Buffer.compare(bytesIn(item.view, item.at, item.at + item.length), wanted)).toBe(0);
         expect(item.slot).toBe(slot);
       }

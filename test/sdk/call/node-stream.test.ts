@@ -11,7 +11,7 @@ import { openCall } from "../../../src/stream/grpc-stream.js";
 import { eventually } from "../../eventually.js";
 
 /** A manual clock, so that the machine's speed does not matter. */
-class SetTurn extends Turn {
+class ManualTurn extends Turn {
   time = 0;
   override now(): number {
     super.now();
@@ -19,7 +19,7 @@ class SetTurn extends Turn {
   }
 }
 
-function streamOver(connection: Duplex, turn = new SetTurn()): NodeStream {
+function streamOver(connection: Duplex, turn = new ManualTurn()): NodeStream {
   const channel = { makeBidiStreamRequest: () => connection };
   return new NodeStream("a:1", {
     pool: { requestStream: () => openCall(channel as never, "") },
@@ -90,7 +90,7 @@ it("allows a large operation time for the data ahead of it, then retries elsewhe
     read: () => undefined,
     write: (_frame, _encoding, done) => done(),
   });
-  const turn = new SetTurn();
+  const turn = new ManualTurn();
   const stream = streamOver(connection, turn);
   const value = Buffer.alloc(1_500_000);
   const operation = {
@@ -109,8 +109,8 @@ it("allows a large operation time for the data ahead of it, then retries elsewhe
   const overdue: number[] = [];
   const route = { address: "a:1", epoch: 1, settled: true };
   for (let n = 0; n < 10; n++) {
-    const reaches = { overdue: () => void overdue.push(n), isOvertaken: () => false };
-    const owner = { deadline: 1e12, over: false, ...reaches } as unknown as Attempt["owner"];
+    const callbacks = { overdue: () => void overdue.push(n), isOvertaken: () => false };
+    const owner = { deadline: 1e12, over: false, ...callbacks } as unknown as Attempt["owner"];
     stream.submit(new Attempt(owner, operation, route, 0, 600));
   }
   await eventually(() => expect(written).toBe(10));
@@ -136,8 +136,8 @@ it("starts with a small window that grows with responses, and sends retries imme
     write,
     read: () => undefined,
   } as const;
-  const reaches = { answered: () => {}, failed: () => {} };
-  const owner = { deadline: 1e12, over: false, ...reaches } as unknown as Attempt["owner"];
+  const callbacks = { answered: () => {}, failed: () => {} };
+  const owner = { deadline: 1e12, over: false, ...callbacks } as unknown as Attempt["owner"];
   const route = { address: "a:1", epoch: 1, settled: true };
   const attempt = () => new Attempt(owner, operation, route, 0, 1e12);
   for (let n = 0; n < 5000; n++) stream.submit(attempt());

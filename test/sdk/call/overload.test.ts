@@ -19,7 +19,7 @@ class SlowNode {
   sweepsFirst = false;
   /** Call counts by kind and outcome. */
   ends: Record<string, number> = {};
-  hasHeardOfShedding = false;
+  sawShedding = false;
   readonly #queue: { readonly tag: number }[] = [];
   readonly #atEnd: (() => void)[] = [];
   #listener: FrameListener | undefined;
@@ -31,7 +31,7 @@ class SlowNode {
       const { operations, hasShed } = cache.v1.SessionRequest.decode(frame);
       // Touches represent operations on a stalled shard.
       this.#queue.push(...operations.filter(({ touch }) => !touch));
-      this.hasHeardOfShedding ||= hasShed;
+      this.sawShedding ||= hasShed;
       this.#atEnd.push(taken);
     },
   };
@@ -101,7 +101,7 @@ it.each([2, 5])("uses the whole capacity at %i times the load, and sheds no dele
     "delete ok": 10,
     "set ok": 100,
   });
-  expect(node.hasHeardOfShedding).toBe(true);
+  expect(node.sawShedding).toBe(true);
 });
 
 it.each([true, false])("keeps the node busy while the client lags (timers first: %s)", (first) => {

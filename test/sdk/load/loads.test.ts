@@ -24,10 +24,10 @@ const item = { version: 1, ttlMs: undefined, tags: [] };
 
 function fake() {
   const cache = new FakeCache({ namespaces: ["default"] });
-  const troubles: ClientEvents["loadTrouble"]["what"][] = [];
-  cache.on("loadTrouble", ({ what }) => troubles.push(what));
+  const problems: ClientEvents["loadTrouble"]["what"][] = [];
+  cache.on("loadTrouble", ({ what }) => problems.push(what));
   const items = () => cache.namespace("default", { codec: text });
-  return { cache, troubles, items };
+  return { cache, problems, items };
 }
 
 /** A loader that completes on demand. */
@@ -41,7 +41,7 @@ function gated() {
 
 describe("without the cache", () => {
   it("loads once per process and reports it, but rejects strict callers", async () => {
-    const { cache, troubles, items } = fake();
+    const { cache, problems, items } = fake();
     cache.refuse("NO_PRIMARY");
     const load = vi.fn(async () => "v");
     const one = items();
@@ -51,7 +51,7 @@ describe("without the cache", () => {
     ]);
     expect(load).toHaveBeenCalledTimes(1);
     expect(await one.getOrLoadMany(["a", "b"], (keys) => keys)).toEqual(["a", "b"]);
-    expect(troubles).toEqual(["no-cache", "no-cache", "no-cache"]);
+    expect(problems).toEqual(["no-cache", "no-cache", "no-cache"]);
     const refused = one.getOrLoad("k", load, { strict: true });
     await expect(refused).rejects.toMatchObject({ code: "NO_PRIMARY" });
     cache.refuse(undefined);
@@ -126,16 +126,16 @@ describe("without the cache", () => {
   });
 
   it("does not wait for the cache repeatedly, however short the callers' timeouts", async () => {
-    const { cache, troubles, items } = fake();
+    const { cache, problems, items } = fake();
     const one = items();
     const shortTimeout = { hardTimeout: 100 };
     cache.refuse("INDETERMINATE");
     for (let at = 0; at < 6; at++) await one.getOrLoad(`${at}`, () => "v", shortTimeout);
-    expect(troubles).toHaveLength(6);
+    expect(problems).toHaveLength(6);
     cache.refuse("NO_PRIMARY");
     for (let at = 0; at < 9; at++) await one.getOrLoad(`${at}`, () => "v", shortTimeout);
     // A timeout this short proves nothing, but a refused connection does.
-    expect(troubles).toHaveLength(6 + 5);
+    expect(problems).toHaveLength(6 + 5);
   });
 
   it("serves no old value once a write or invalidation has succeeded again", async () => {
@@ -286,7 +286,7 @@ describe("a load", () => {
   });
 
   it("blocks callers with a stale value for at most softTimeout", async () => {
-    const { cache, troubles, items } = fake();
+    const { cache, problems, items } = fake();
     const options = { ttl: 10, grace: "1h" } as const;
     await items().getOrLoad("k", () => "old", options);
     cache.advance(10);
@@ -298,15 +298,15 @@ describe("a load", () => {
     cache.advance(10);
     const fails = () => Promise.reject(new Error("no database"));
     expect(await items().getOrLoad("k", fails, options)).toBe("new");
-    await eventually(() => expect(troubles).toEqual(["served-stale"]));
+    await eventually(() => expect(problems).toEqual(["served-stale"]));
     expect(load).toHaveBeenCalledTimes(1);
   });
 
   it("returns an unstorable value to its callers", async () => {
-    const { troubles, items } = fake();
+    const { problems, items } = fake();
     const large = "x".repeat(limits.valueBytesMax + 1);
     expect(await items().getOrLoad("k", () => large)).toBe(large);
-    expect(troubles).toEqual(["not-stored"]);
+    expect(problems).toEqual(["not-stored"]);
     expect(await items().getOrLoad("k", () => "small")).toBe("small");
     expect(await items().get("k")).toBe("small");
   });
@@ -361,7 +361,7 @@ describe("a load", () => {
   });
 
   it("replaces an undecodable value and keeps using the cache", async () => {
-    const { cache, troubles, items } = fake();
+    const { cache, problems, items } = fake();
     const values = cache.namespace("default", { codec: json<string>() });
     const broken = ["a", "b", "c", "d", "e", "f"];
     await items().setMany(broken.map((key) => [key, "{"]));
@@ -375,7 +375,7 @@ describe("a load", () => {
     }
     expect(await values.getOrLoad("good", load)).toBe("kept");
     expect(load).toHaveBeenCalledTimes(7);
-    expect(troubles).toHaveLength(7);
+    expect(problems).toHaveLength(7);
   });
 
   it("that never finishes does not keep the process alive", async () => {
@@ -509,14 +509,14 @@ describe("a load of many keys", () => {
   });
 
   it("waits for a refresh within softTimeout, and serves stale values if it fails", async () => {
-    const { cache, troubles, items } = fake();
+    const { cache, problems, items } = fake();
     const options = { ttl: 10, grace: "1h" } as const;
     await items().getOrLoadMany(["a"], () => ["old"], options);
     cache.advance(10);
     const longTimeout = { ...options, softTimeout: "1m" } as const;
     const fails = () => Promise.reject(new Error("no database"));
     expect(await items().getOrLoadMany(["a"], fails, longTimeout)).toEqual(["old"]);
-    expect(troubles).toEqual(["served-stale"]);
+    expect(problems).toEqual(["served-stale"]);
     expect(await items().getOrLoadMany(["a"], async () => ["new"], longTimeout)).toEqual(["new"]);
   });
 });

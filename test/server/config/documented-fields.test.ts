@@ -11,7 +11,7 @@ import { type ConnectOptions, connect, text } from "../../../src/sdk/index.js";
 import { type CapturedProcess, endOf, launch, programs } from "../../built-programs.js";
 import { eventually } from "../../eventually.js";
 import { home } from "../../house/scratch.js";
-import { OwnPostgres, postgresPrograms } from "../../origin/own-postgres.js";
+import { postgresPrograms, TestPostgres } from "../../origin/own-postgres.js";
 import { PortBlock } from "../../support/port-block.js";
 import { RedisProcess, redisVersion } from "../../support/redis-server.js";
 
@@ -120,7 +120,7 @@ function nodeFlagsOf(data: string, base: number) {
     ...{ join: local(base), rejoin: true, witness: true, "stop-timeout": "3s" },
     ...{ insecure: true, "insecure-listen": true, ...certificate("n2") },
   };
-  return { founder: initialVoter, joiner };
+  return { voter: initialVoter, joiner };
 }
 
 /** The same settings in a configuration file. */
@@ -142,10 +142,10 @@ it.each(["flags", "a file"])("a node accepts every setting from %s", async (form
   await outputOf(start("cert", "init", "--dir", data));
   const ids = ["n1", "n2"];
   await Promise.all(ids.map((id) => outputOf(start("cert", "node", id, "--dir", data))));
-  const { founder, joiner } = nodeFlagsOf(data, ports.base);
+  const { voter, joiner } = nodeFlagsOf(data, ports.base);
   const startNode = (flags: Flags) => start(...argsOf(form === "flags" ? flags : inFile(flags)));
   const endpoints = [local(ports.base)];
-  const first = startNode(founder);
+  const first = startNode(voter);
   await whileRunning(first, () => setAndGet({ endpoints }));
   const second = startNode(joiner);
   await whileRunning(second, async () => {
@@ -161,15 +161,15 @@ it.each(["flags", "a file"])("a node accepts every setting from %s", async (form
     { id: "n1", data: join(data, "recovered"), "recover-from": join(data, "n1") },
   ];
   await Promise.all(once.map((flags) => outputOf(start(...argsOf(flags)))));
-  await expectAllFlags([], founder, joiner, inFile(founder), ...once);
+  await expectAllFlags([], voter, joiner, inFile(voter), ...once);
 });
 
 const linkedFlags = { linked: "eu,us", shards: "4", memory: "256mb", "lease-ms": "10000" };
 
 it("holdfast dev links the clusters of several regions", async () => {
   await using ports = await PortBlock.reserve(11);
-  const place = { data: join(folder, "linked"), "base-port": `${ports.base}` };
-  const regions = start("dev", ...argsOf({ ...linkedFlags, ...place }));
+  const location = { data: join(folder, "linked"), "base-port": `${ports.base}` };
+  const regions = start("dev", ...argsOf({ ...linkedFlags, ...location }));
   await whileRunning(regions, () => expect(regions.output()).toContain("2 linked clusters"));
   {
     await using eu = await connect({ endpoints: [local(ports.base)] });
@@ -245,7 +245,7 @@ describe("with a local cluster", () => {
 
   const lacksServers = postgresPrograms() === undefined || redisVersion() === undefined;
   it.skipIf(lacksServers)("an origin worker accepts every field", async () => {
-    await using postgres = await OwnPostgres.start();
+    await using postgres = await TestPostgres.start();
     await postgres.sql("CREATE TABLE users (id int PRIMARY KEY, name text)");
     await postgres.sql("CREATE PUBLICATION cached FOR ALL TABLES");
     await using redis = await RedisProcess.start({ port: ports.base + 190 });

@@ -25,7 +25,7 @@ function file(content: unknown): string {
   return "--config config.json";
 }
 
-function mistake(work: () => unknown): string {
+function usageErrorOf(work: () => unknown): string {
   try {
     work();
   } catch (error) {
@@ -84,11 +84,11 @@ it("substitutes environment variables and rejects unset ones", () => {
   process.env["TEST_ZONE"] = "rack-7";
   expect(read(`--id n1 --data d ${file({ zone })}`).zone).toBe("rack-7");
   delete process.env["TEST_ZONE"];
-  const lacking = mistake(() => read(`--id n1 --data d ${file({ zone })}`));
+  const lacking = usageErrorOf(() => read(`--id n1 --data d ${file({ zone })}`));
   expect(lacking).toMatch(
     /config.json needs TEST_ZONE, but that environment variable is unset or empty/,
   );
-  const unfilled = mistake(() => read("--id n1 --data d --zone $(ZONE)"));
+  const unfilled = usageErrorOf(() => read("--id n1 --data d --zone $(ZONE)"));
   expect(unfilled).toBe('--zone is "$(ZONE)", but the variable $(ZONE) was not expanded');
 });
 
@@ -178,7 +178,7 @@ describe("a one-line error for", () => {
     ["--config missing.json", /cannot read .*missing.json: ENOENT/],
   ];
   it.each(cases)("%s", (args, text) => {
-    expect(mistake(() => read(args))).toMatch(text);
+    expect(usageErrorOf(() => read(args))).toMatch(text);
   });
 
   const files: [name: string, content: unknown, text: RegExp][] = [
@@ -211,7 +211,7 @@ describe("a one-line error for", () => {
     ["voters without stores", { id: "n1", data: "d", voters: [{ id: "n1" }] }, /voters: "n1=undef/],
   ];
   it.each(files)("a file with %s", (_name, content, text) => {
-    expect(mistake(() => read(file(content)))).toMatch(text);
+    expect(usageErrorOf(() => read(file(content)))).toMatch(text);
   });
 });
 

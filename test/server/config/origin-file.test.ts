@@ -15,7 +15,7 @@ function read(text: string, environment = {}) {
   return readWorkerFile(path, environment, originSettings);
 }
 
-const whole = `
+const valid = `
 cache: cache.internal:7401
 postgres: \${DATABASE_URL}
 publication: holdfast
@@ -24,7 +24,7 @@ tables:
 `;
 
 it("needs no more than the cache, the database and the tables", () => {
-  const { options } = read(whole, { DATABASE_URL: "postgres://db/app" });
+  const { options } = read(valid, { DATABASE_URL: "postgres://db/app" });
   expect(originSettings(options)).toMatchObject({
     client: { endpoints: ["cache.internal:7401"] },
     postgres: "postgres://db/app",
@@ -35,17 +35,17 @@ it("needs no more than the cache, the database and the tables", () => {
 
 it("accepts an address for probes and metrics", () => {
   const environment = { DATABASE_URL: "postgres://db/app" };
-  expect(read(`${whole}http: 127.0.0.1:7601`, environment).http).toBe("127.0.0.1:7601");
-  expect(() => read(`${whole}http: local`, environment)).toThrow(/origin.yaml: http is "local"/);
+  expect(read(`${valid}http: 127.0.0.1:7601`, environment).http).toBe("127.0.0.1:7601");
+  expect(() => read(`${valid}http: local`, environment)).toThrow(/origin.yaml: http is "local"/);
 });
 
 it.each([
-  [whole, "needs DATABASE_URL, but that environment variable is unset or empty"],
-  [whole.replace("cache:", "cash:"), "cash is unknown; valid fields are cache, "],
-  [whole.replace("cache.internal:7401", "cache"), '"cache" is not host:port'],
-  [whole.replace('"{id}"', '"{id"'), 'tables.users.key is invalid: "{id" has an unmatched {'],
-  [whole.replace("namespace: users", "namespace: a b"), 'namespace name "a b" is not'],
-  [whole.replace("publication: holdfast", "publication: a'b"), "publication must be a name"],
+  [valid, "needs DATABASE_URL, but that environment variable is unset or empty"],
+  [valid.replace("cache:", "cash:"), "cash is unknown; valid fields are cache, "],
+  [valid.replace("cache.internal:7401", "cache"), '"cache" is not host:port'],
+  [valid.replace('"{id}"', '"{id"'), 'tables.users.key is invalid: "{id" has an unmatched {'],
+  [valid.replace("namespace: users", "namespace: a b"), 'namespace name "a b" is not'],
+  [valid.replace("publication: holdfast", "publication: a'b"), "publication must be a name"],
   ["tables: [", "it is not valid YAML"],
   ["just text", "must contain a YAML mapping"],
 ])("explains the error in %j", (text, reason) => {
@@ -59,7 +59,7 @@ it.each([
   ["utf16le", "\ufeff"],
 ] as const)("accepts common file encodings: %s, %j", (encoding, mark) => {
   const path = join(folder, "saved.yaml");
-  const text = whole
+  const text = valid
     .replaceAll("\n", "\r\n")
     .replace(`\${DATABASE_URL}`, "postgres://u:Gr\u00fcn@db/app");
   writeFileSync(path, Buffer.from(`${mark}${text}`, encoding));
@@ -74,7 +74,7 @@ it.each([
 
 it("takes numbers and flags from the environment, too", () => {
   const more = `connections: \${MOST}\ninspect: \${INSPECT}\n`;
-  const text = `${whole}${more}`.replace('"{id}",', `"{id}", follow: "\${FOLLOW}",`);
+  const text = `${valid}${more}`.replace('"{id}",', `"{id}", follow: "\${FOLLOW}",`);
   const environment = { DATABASE_URL: "postgres://db/app", MOST: "20", INSPECT: "false" };
   const { options } = read(text, { ...environment, FOLLOW: "true" });
   expect(originSettings(options)).toMatchObject({ connections: 20, inspects: false });
@@ -94,24 +94,24 @@ it.each([
   ["p%23ss%2F%25", true],
 ])("names the field whose password is invalid in a URL: %s", (password, isCorrect) => {
   const environment = { DATABASE_URL: `postgres://app:${password}@db.internal:5432/shop?x=a@b` };
-  if (isCorrect) expect(read(whole, environment).options.postgres).toBe(environment.DATABASE_URL);
-  else expect(() => read(whole, environment)).toThrow(/postgres is not a valid URL.*%23 for #/);
+  if (isCorrect) expect(read(valid, environment).options.postgres).toBe(environment.DATABASE_URL);
+  else expect(() => read(valid, environment)).toThrow(/postgres is not a valid URL.*%23 for #/);
 });
 
 it("accepts the database host as a query parameter", () => {
   for (const url of ["postgres:///app?host=/run/postgresql", "postgres://u@/app?host=/run/pg"]) {
-    expect(read(whole, { DATABASE_URL: url }).options.postgres).toBe(url);
+    expect(read(valid, { DATABASE_URL: url }).options.postgres).toBe(url);
   }
 });
 
 it("rejects a database URL with several hosts", () => {
   for (const hosts of ["a.internal:5432,b.internal:5432", "app:x,y@a,b"]) {
     const environment = { DATABASE_URL: `postgres://${hosts}/shop` };
-    expect(() => read(whole, environment)).toThrow("names several servers");
+    expect(() => read(valid, environment)).toThrow("names several servers");
   }
 });
 
 it("never shows a password", () => {
   const url = "mysql://root:secret@db/app";
-  expect(() => read(whole, { DATABASE_URL: url })).toThrow(/^(?!.*secret)/);
+  expect(() => read(valid, { DATABASE_URL: url })).toThrow(/^(?!.*secret)/);
 });

@@ -30,36 +30,36 @@ function leader(settings = defaultSettings) {
     vi.advanceTimersByTime(50);
     receive(now as Instant, lateMs);
   };
-  const rest = (ms: number): void => {
+  const idle = (ms: number): void => {
     for (let passed = 0; passed < ms; passed += 100) tick();
   };
-  const wishes = () => change.mock.calls.map(([command]) => command.change);
-  return { tick, rest, wishes, end };
+  const changes = () => change.mock.calls.map(([command]) => command.change);
+  return { tick, idle, changes, end };
 }
 
 it("needs no timer while ticks are on time, and only for a while after a late one", () => {
-  const { tick, rest, wishes } = leader();
-  rest(5000);
+  const { tick, idle, changes } = leader();
+  idle(5000);
   expect(vi.getTimerCount()).toBe(0);
   tick(40);
   expect(vi.getTimerCount()).toBe(1);
-  rest(10_100);
-  expect([vi.getTimerCount(), wishes()]).toEqual([0, []]);
+  idle(10_100);
+  expect([vi.getTimerCount(), changes()]).toEqual([0, []]);
 });
 
 it("lengthens leases after two long pauses, the first while idle", () => {
-  const { tick, rest, wishes, end } = leader();
+  const { tick, idle, changes, end } = leader();
   tick(300);
-  rest(2000);
-  expect(wishes()).toEqual([]);
+  idle(2000);
+  expect(changes()).toEqual([]);
   tick(300);
-  expect(wishes()).toMatchObject([{ leaseMs: 4000, leaseUsualMs: 1000 }]);
+  expect(changes()).toMatchObject([{ leaseMs: 4000, leaseUsualMs: 1000 }]);
   end();
   expect(vi.getTimerCount()).toBe(0);
 });
 
 it("returns to the default lease after a quiet minute", () => {
-  const { rest, wishes } = leader({ ...defaultSettings, leaseMs: 4000, leaseUsualMs: 1000 });
-  rest(61_000);
-  expect(wishes()).toMatchObject([{ leaseMs: 1000, leaseUsualMs: undefined }]);
+  const { idle, changes } = leader({ ...defaultSettings, leaseMs: 4000, leaseUsualMs: 1000 });
+  idle(61_000);
+  expect(changes()).toMatchObject([{ leaseMs: 1000, leaseUsualMs: undefined }]);
 });

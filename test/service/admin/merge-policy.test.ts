@@ -8,7 +8,7 @@ import type { Load, LoadedShard } from "../../../src/service/admin/split-policy.
 const mb = 1024 ** 2;
 const hourMs = 3600_000;
 
-type Situation = {
+type Scenario = {
   readonly load?: (hour: number) => Partial<Load>;
   /** Applies to the last shard. */
   readonly marks?: Partial<LoadedShard["shard"]>;
@@ -17,8 +17,8 @@ type Situation = {
 };
 
 /** Runs the policy hourly for four days on three shards. Returns the hours with a merge. */
-function mergesIn(situation: Situation): number[] {
-  const { load, marks = { isSplitOff: true }, isAutomatic = true, above } = situation;
+function mergesIn(scenario: Scenario): number[] {
+  const { load, marks = { isSplitOff: true }, isAutomatic = true, above } = scenario;
   const policy = new MergePolicy({ above });
   return Array.from({ length: 96 }, (_, hour) => hour).filter((hour) => {
     const loads = [0, 1, 2].map((id): LoadedShard => {

@@ -10,7 +10,7 @@ import {
 const mb = 1024 ** 2;
 const slots = 16_384;
 
-type Situation = {
+type Scenario = {
   /** The load of the slots from `lo` to `hi` in a sample. */
   readonly load: (lo: number, hi: number, sample: number) => Partial<Load>;
   readonly nodes?: number;
@@ -20,8 +20,8 @@ type Situation = {
 };
 
 /** Runs the policy on 64 shards and 1 GB nodes, and returns the splits. */
-function splitsIn(situation: Situation): { readonly look: number; readonly shard: number }[] {
-  const { load, nodes = 3, isOverloaded = true, isAutomatic = true, above } = situation;
+function splitsIn(scenario: Scenario): { readonly look: number; readonly shard: number }[] {
+  const { load, nodes = 3, isOverloaded = true, isAutomatic = true, above } = scenario;
   const policy = new SplitPolicy({ above });
   const ranges = Array.from({ length: 64 }, (_, id) => ({ lo: id * 256, hi: id * 256 + 255 }));
   const memories = Array.from({ length: nodes }, () => 1024 * mb);
@@ -42,12 +42,12 @@ function splitsIn(situation: Situation): { readonly look: number; readonly shard
   return splits;
 }
 
-function uniformLoad(bytes: number): Situation["load"] {
+function uniformLoad(bytes: number): Scenario["load"] {
   return (lo, hi) => ({ bytes: (bytes * (hi - lo + 1)) / slots });
 }
 
 /** Ten requests per second for every slot, and 400 for each of the first 256. */
-const hotRange: Situation["load"] = (lo, hi) => ({
+const hotRange: Scenario["load"] = (lo, hi) => ({
   requestsPerSecond: (hi - lo + 1) * (lo < 256 ? 400 : 10),
 });
 
@@ -59,7 +59,7 @@ it("splits every shard once when a grown cluster has made them too large for a n
 });
 
 it("does not split a shard dominated by one slot, as with a job queue", () => {
-  const load: Situation["load"] = (lo, hi) => ({ bytes: (hi - lo) * 1000 + (lo ? 0 : 600 * mb) });
+  const load: Scenario["load"] = (lo, hi) => ({ bytes: (hi - lo) * 1000 + (lo ? 0 : 600 * mb) });
   expect(splitsIn({ load })).toEqual([]);
 });
 
@@ -70,15 +70,14 @@ it("splits a hot shard on the third sample, until its parts match the others", (
 });
 
 it("splits evenly busy shards until a grown cluster has four for each node", () => {
-  const load: Situation["load"] = (lo, hi) => ({ requestsPerSecond: (hi - lo + 1) * 20 });
+  const load: Scenario["load"] = (lo, hi) => ({ requestsPerSecond: (hi - lo + 1) * 20 });
   expect(splitsIn({ load, nodes: 20 })).toHaveLength(4 * 20 - 64);
   expect(splitsIn({ load, nodes: 16 })).toEqual([]);
   expect(splitsIn({ load, nodes: 20, isOverloaded: false })).toEqual([]);
 });
 
 it("does not split for bursts, for an idle node, or with auto_split=off", () => {
-  const bursts: Situation["load"] = (lo, hi, sample) =>
-    sample % 3 ? hotRange(lo, hi, sample) : {};
+  const bursts: Scenario["load"] = (lo, hi, sample) => (sample % 3 ? hotRange(lo, hi, sample) : {});
   expect(splitsIn({ load: bursts })).toEqual([]);
   expect(splitsIn({ load: hotRange, isOverloaded: false })).toEqual([]);
   expect(splitsIn({ load: hotRange, isAutomatic: false })).toEqual([]);
@@ -89,7 +88,7 @@ it("gives up after one split when all requests are for one slot", () => {
 });
 
 it("stays within its limit while a hot spot moves", () => {
-  const load: Situation["load"] = (lo, hi, sample) => {
+  const load: Scenario["load"] = (lo, hi, sample) => {
     const spot = (Math.floor(sample / 4) * 1999) % slots;
     return { requestsPerSecond: lo <= spot && spot <= hi ? 9_000_000 / (sample + 100) : 10 };
   };
@@ -100,6 +99,6 @@ it("stays within its limit while a hot spot moves", () => {
 it("obeys --split-above without the setting, but not for small loads", () => {
   const flag = { above: 3, isAutomatic: false, isOverloaded: false };
   expect(splitsIn({ ...flag, load: hotRange })[0]).toEqual({ look: 2, shard: 0 });
-  const small: Situation["load"] = (lo) => (lo ? {} : { bytes: 60 * mb, requestsPerSecond: 1900 });
+  const small: Scenario["load"] = (lo) => (lo ? {} : { bytes: 60 * mb, requestsPerSecond: 1900 });
   expect(splitsIn({ ...flag, load: small })).toEqual([]);
 });

@@ -16,15 +16,15 @@ it("queries only the primaries of the requested moves' shards", () => {
   cluster.bootAll();
   cluster.runFor(8000);
   expect(missingForLiveness(cluster)).toBeUndefined();
-  const listener = cluster.leader()?.running ?? expect.fail("no leader");
-  const { driver, resharding } = listener;
-  const deadline = () => after(listener.clock.now(), 2000);
+  const leader = cluster.leader()?.running ?? expect.fail("no leader");
+  const { driver, resharding } = leader;
+  const deadline = () => after(leader.clock.now(), 2000);
   const shard = driver.state.shards.find((one) => one.primary?.node === driver.self);
   const holders = replicasOf(shard ?? expect.fail("it leads no shard")).map(({ node }) => node);
   const to = [...cluster.nodes.keys()].find((node) => !holders.includes(node)) ?? "";
-  listener.process.run("client", () => {
-    const terms = { requestId: "", basisIndex: 0, deadline: deadline() };
-    resharding.moveShard({ shard: shard?.id ?? 0, from: "", to, reason: "" }, terms, () => {});
+  leader.process.run("client", () => {
+    const options = { requestId: "", basisIndex: 0, deadline: deadline() };
+    resharding.moveShard({ shard: shard?.id ?? 0, from: "", to, reason: "" }, options, () => {});
   });
   cluster.runFor(3000);
   const ids = [...driver.state.operations.values()].flatMap((one) =>
@@ -46,7 +46,7 @@ it("queries only the primaries of the requested moves' shards", () => {
       if (message.kind === "call" && from === driver.self) contacted.add(to);
       return false;
     };
-    listener.process.run("client", () => {
+    leader.process.run("client", () => {
       const take = (_: unknown, reports: ReadonlyMap<ShardId, unknown>) => {
         shards = [...reports.keys()];
       };

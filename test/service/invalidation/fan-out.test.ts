@@ -61,7 +61,7 @@ function invalidated(request: DataRequest): Executed {
 function setUp(refused: number, clusterVersion: number) {
   let now: Instant = instant(0);
   const sent: string[] = [];
-  const alone: number[] = [];
+  const retried: number[] = [];
   const all = new Map<string, PeerCalls>();
   for (const self of [requester, ...others]) {
     if (self === undefined) continue;
@@ -105,7 +105,7 @@ function setUp(refused: number, clusterVersion: number) {
   });
   const fanOut = fanOutOf("n1", (request) => {
     const executed = invalidated(request);
-    if (executed.ok) alone.push(executed.reply.fence.shard);
+    if (executed.ok) retried.push(executed.reply.fence.shard);
     return executed;
   });
   const pass = async (ms: number): Promise<void> => {
@@ -113,7 +113,7 @@ function setUp(refused: number, clusterVersion: number) {
     now = instant(now + ms);
     for (const calls of all.values()) calls.tick(now);
   };
-  return { fanOut, sent, alone, pass };
+  return { fanOut, sent, alone: retried, pass };
 }
 
 it.each([3, 4, 5])(

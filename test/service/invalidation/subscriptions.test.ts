@@ -27,7 +27,7 @@ import type { ShardUpdate } from "../../../src/service/invalidation/shard-update
 import type { Notification } from "../../../src/service/invalidation/subscription.js";
 import { Subscriptions } from "../../../src/service/invalidation/subscriptions.js";
 import { textSteps } from "../../cache/text-steps.js";
-import { loneDriver } from "../../driver/shard/single-primary.js";
+import { standaloneDriver } from "../../driver/shard/single-primary.js";
 
 const self: Member = { node: nodeId("n1"), incarnation: incarnation(1) };
 const id = shardId(0);
@@ -77,7 +77,7 @@ beforeEach(() => {
   clockReads = 0;
   hasLease = true;
   const store = createCacheEngine({ steps: textSteps }).open(id);
-  driver = loneDriver({ store, hasLease: () => hasLease });
+  driver = standaloneDriver({ store, hasLease: () => hasLease });
   driver.configure(record(5, 1), state, now);
   const node = {
     clock: {
@@ -134,11 +134,11 @@ function follow(
     },
   });
   subscribed.follow([{ shard: id, ...from }], 1);
-  const news = (): ShardUpdate[] => updates.flatMap(({ shards }) => shards);
-  const events = () => news().flatMap((one) => one.events);
+  const shardUpdates = (): ShardUpdate[] => updates.flatMap(({ shards }) => shards);
+  const events = () => shardUpdates().flatMap((one) => one.events);
   const keys = (): string[] =>
     events().map((event) => (event.kind === "key" ? fromUtf8(event.key) : event.kind));
-  return { updates, reader, subscribed, news, events, keys };
+  return { updates, reader, subscribed, shardUpdates, events, keys };
 }
 
 it("reads the log once for all subscribers to the same namespaces", () => {
@@ -146,7 +146,7 @@ it("reads the log once for all subscribers to the same namespaces", () => {
   write("a");
   progress();
   expect(one?.keys()).toEqual(["a"]);
-  expect(other?.news().at(-1)).toBe(one?.news().at(-1));
+  expect(other?.shardUpdates().at(-1)).toBe(one?.shardUpdates().at(-1));
 });
 
 it("buffers nothing for a blocked subscriber, which later gets the rest or a gap", () => {
@@ -164,7 +164,7 @@ it("buffers nothing for a blocked subscriber, which later gets the rest or a gap
   progress();
   slow.reader.hasRoom = true;
   slow.subscribed.drained();
-  expect(slow.news().at(-1)).toMatchObject({ gap: true, sequence: driver.replica.last() });
+  expect(slow.shardUpdates().at(-1)).toMatchObject({ gap: true, sequence: driver.replica.last() });
   expect(slow.keys()).toHaveLength(101);
 });
 
@@ -183,16 +183,16 @@ it("responds to a probe after all earlier events, and only for shards that it ma
 
 it("resumes from the subscriber's position on the first tick after the shard is served", () => {
   write("a");
-  const has = { epoch: driver.replica.epoch(), sequence: driver.replica.last() };
+  const position = { epoch: driver.replica.epoch(), sequence: driver.replica.last() };
   write("b");
   hasLease = false;
-  const near = follow(has);
+  const near = follow(position);
   tick();
-  expect(near.news()).toEqual([]);
+  expect(near.shardUpdates()).toEqual([]);
   hasLease = true;
   tick();
   expect(near.keys()).toEqual(["b"]);
-  expect(near.news()[0]).toMatchObject({ gap: false, slots: { lo: 0, hi: 16_383 } });
+  expect(near.shardUpdates()[0]).toMatchObject({ gap: false, slots: { lo: 0, hi: 16_383 } });
 });
 
 it("reports the records that a new epoch lost, and continues", () => {
@@ -205,7 +205,7 @@ it("reports the records that a new epoch lost, and continues", () => {
   progress();
   expect(near.keys()).toEqual(["a", "lost", "b"]);
   expect(near.events()[1]).toMatchObject({ kind: "lost", after: last });
-  expect(near.news().at(-1)).toMatchObject({ epoch: epoch(9) });
+  expect(near.shardUpdates().at(-1)).toMatchObject({ epoch: epoch(9) });
 });
 
 it("sends a heartbeat after an idle period", () => {
@@ -256,7 +256,7 @@ it("names a namespace created after the first subscription, even once it is drop
 });
 
 it("delivers all changes of an atomic operation together", () => {
-  const { news } = follow();
+  const { shardUpdates } = follow();
   const request = {
     kind: "step",
     namespace: "users",
@@ -268,7 +268,7 @@ it("delivers all changes of an atomic operation together", () => {
   } as const;
   driver.execute(request, { deadline: instant(1000), now, respond: () => undefined });
   progress();
-  const received = news().map(({ events }) =>
+  const received = shardUpdates().map(({ events }) =>
     events.map((one) => "key" in one && fromUtf8(one.key)),
   );
   expect(received.filter((one) => one.length > 0)).toEqual([["{k}a", "{k}b"]]);

@@ -41,7 +41,7 @@ it("does not treat a segment of one large item's key as frequent", () => {
 });
 
 /** A full namespace whose working set is read uniformly, 1000 times a second. */
-function contender(
+function candidate(
   name: string,
   sizeMib: number,
   readMib: number,
@@ -56,7 +56,7 @@ function contender(
 
 describe("advice", () => {
   it("moves only spare memory, to where it saves loads", () => {
-    expect(adviceFor([contender("pages", 1000, 100), contender("users", 200, 400)])).toEqual([
+    expect(adviceFor([candidate("pages", 1000, 100), candidate("users", 200, 400)])).toEqual([
       {
         ...{ from: "pages", to: "users", bytes: 200 * mib },
         ...{ missesPerSecond: 515, missesPerSecondAfter: 20 },
@@ -65,16 +65,16 @@ describe("advice", () => {
   });
 
   it("is withheld between equals, for unevictable data and for insignificant gains", () => {
-    const [pages, users] = [contender("pages", 1000, 100), contender("users", 200, 400)];
-    expect(adviceFor([contender("a", 200, 400), users])).toEqual([]);
+    const [pages, users] = [candidate("pages", 1000, 100), candidate("users", 200, 400)];
+    expect(adviceFor([candidate("a", 200, 400), users])).toEqual([]);
     expect(adviceFor([{ ...pages, keptBytes: pages.maxBytes }, users])).toEqual([]);
     const curve = users.curve && { ...users.curve, sampledReads: 40 };
     expect(adviceFor([pages, { ...users, curve }])).toEqual([]);
   });
 
   it("takes only unused memory from a namespace without a curve", () => {
-    const users = contender("users", 200, 800);
-    const unread = { ...contender("unread", 1000, 1), curve: undefined };
+    const users = candidate("users", 200, 800);
+    const unread = { ...candidate("unread", 1000, 1), curve: undefined };
     expect(adviceFor([unread, users])).toEqual([]);
     expect(adviceFor([{ ...unread, bytes: 600 * mib }, users])[0]?.bytes).toBeLessThan(101 * mib);
   });
@@ -89,7 +89,7 @@ describe("the balancer", () => {
     for (let minute = 0; minute < minutes; minute++) {
       const observedMs = (minute - (steps.at(-1)?.minute ?? 0)) * minuteMs;
       const all = Object.entries(needs(minute)).map(([name, readMib]) => {
-        return { ...contender(name, sizes[name] ?? 0, readMib, observedMs), keptBytes: 100 * mib };
+        return { ...candidate(name, sizes[name] ?? 0, readMib, observedMs), keptBytes: 100 * mib };
       });
       const now = (minute * minuteMs) as Instant;
       const step = balancer.check(all, now);
@@ -123,9 +123,9 @@ describe("the balancer", () => {
     const { steps } = balance(24 * 60, (minute) => {
       return Math.floor(minute / 20) % 2 ? { a: 100, b: 900 } : { a: 900, b: 100 };
     });
-    const turns = steps.filter(({ from }, at) => at > 0 && from !== steps[at - 1]?.from);
-    expect(turns.length).toBeGreaterThan(0);
-    expect(turns.length).toBeLessThan(7);
+    const reversals = steps.filter(({ from }, at) => at > 0 && from !== steps[at - 1]?.from);
+    expect(reversals.length).toBeGreaterThan(0);
+    expect(reversals.length).toBeLessThan(7);
   });
 });
 
@@ -150,7 +150,7 @@ describe("paced work", () => {
       }
       return "done";
     }
-    const ask = (request: string): unknown => {
+    const query = (request: string): unknown => {
       let response: unknown;
       const respond = (result: unknown): void => {
         response = result;
@@ -163,22 +163,22 @@ describe("paced work", () => {
       }
       return response;
     };
-    return { world, ask };
+    return { world, query };
   }
 
   it("uses under 0.5 % of the time at one query per second", () => {
-    const { world, ask } = pacedNode();
-    for (; world.now < 600_000; world.now += 1000) expect(ask("same")).toBe("done");
+    const { world, query } = pacedNode();
+    for (; world.now < 600_000; world.now += 1000) expect(query("same")).toBe("done");
     expect(world.busyMs / world.now).toBeLessThan(0.005);
     expect(world.longestMs).toBeLessThan(2.2);
   });
 
   it("refuses a flood of distinct queries and recovers later", () => {
-    const { world, ask } = pacedNode();
-    const responses = Array.from({ length: 100 }, (_, at) => ask(`question ${at}`));
+    const { world, query } = pacedNode();
+    const responses = Array.from({ length: 100 }, (_, at) => query(`question ${at}`));
     expect(responses.filter((response) => response === "done").length).toBeLessThan(60);
     expect(responses.at(-1)).toBeInstanceOf(CacheError);
     world.now += 2 * minuteMs;
-    expect(ask("later")).toBe("done");
+    expect(query("later")).toBe("done");
   });
 });

@@ -13,40 +13,40 @@ function listenerWith() {
   const workers = new OriginWorkers(clock, (receive) => {
     tick = receive;
   });
-  const asked: DataRequest["kind"][] = [];
-  const answers: unknown[] = [];
+  const requests: DataRequest["kind"][] = [];
+  const results: unknown[] = [];
   const cache = {
-    execute: ({ kind }: DataRequest) => void asked.push(kind),
+    execute: ({ kind }: DataRequest) => void requests.push(kind),
   };
   const writes = new WriteThrough({ cache, clock, workers });
   const request = { kind: "set", namespace: "users", condition: { kind: "none" } } as SetRequest;
   const options = { deadline: after(now, 5000), mayForward: true, epoch: 0 };
-  writes.write(request, options, (executed) => answers.push(executed));
+  writes.write(request, options, (executed) => results.push(executed));
   const pass = (ms: number) => {
     now = after(now, ms);
     tick(now);
   };
-  return { workers, asked, answers, pass };
+  return { workers, requests, results, pass };
 }
 
 it("refuses a write that no worker can handle, and leaves the item unchanged", () => {
-  const { asked, answers, pass } = listenerWith();
+  const { requests, results, pass } = listenerWith();
   pass(300);
-  expect(answers).toEqual([]);
+  expect(results).toEqual([]);
   pass(200);
   const error = { code: "ORIGIN_FAILED", outcome: "refused" };
-  expect(answers).toMatchObject([{ ok: false, error }]);
-  expect(asked).toEqual([]);
+  expect(results).toMatchObject([{ ok: false, error }]);
+  expect(requests).toEqual([]);
 });
 
 it("starts a write once a suitable worker connects", () => {
-  const { workers, asked, answers, pass } = listenerWith();
+  const { workers, requests, results, pass } = listenerWith();
   const worker = workers.join(() => undefined);
   worker.show({ name: "starting", loadsFor: ["users"], writesFor: [], flushesFor: [] });
   pass(300);
-  expect(asked).toEqual([]);
+  expect(requests).toEqual([]);
   worker.show({ name: "following", loadsFor: ["users"], writesFor: ["users"], flushesFor: [] });
   pass(5000);
-  expect(asked).toEqual(["delete"]);
-  expect(answers).toEqual([]);
+  expect(requests).toEqual(["delete"]);
+  expect(results).toEqual([]);
 });

@@ -42,7 +42,7 @@ it("counts requests of unknown namespaces together, however many names callers m
     ["", 2 * limits.meteredRequestsMax],
   ]);
   namespaces.delete("a");
-  meter.tidy();
+  meter.prune();
   expect(rows()).toEqual([["", 2 * limits.meteredRequestsMax]]);
 });
 
@@ -64,7 +64,7 @@ it("sums node reports, counting closed intervals once and refreshing open ones",
   ];
   traffic.take(n1, { present: 8, slots });
   traffic.take(n2, { present: 8, slots: [{ at: 8, rows: rows(2) }] });
-  expect(traffic.wantedOf(n1)).toBe(8);
+  expect(traffic.firstOpenSlot(n1)).toBe(8);
   const counts = (revision: number) =>
     traffic.since(revision, () => true).map(({ at, all }) => [at, all.requests, all.items]);
   expect(counts(0)).toEqual([

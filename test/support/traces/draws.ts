@@ -128,12 +128,12 @@ export function passes(first: number, keys: number, times: number): Draw {
 }
 
 /** Concurrent user sessions of two to seven requests each. Users rarely return. */
-export function sessions(random: Random, atOnce: number): Draw {
+export function sessions(random: Random, concurrency: number): Draw {
   const user = zipf(random, 200_000, 0.5);
   const open: { readonly key: number; left: number }[] = [];
   return () => {
-    while (open.length < atOnce) open.push({ key: user(), left: random.between(2, 7) });
-    const at = random.between(0, atOnce - 1);
+    while (open.length < concurrency) open.push({ key: user(), left: random.between(2, 7) });
+    const at = random.between(0, concurrency - 1);
     const one = open[at] as (typeof open)[number];
     if (--one.left === 0) open.splice(at, 1);
     return one.key;

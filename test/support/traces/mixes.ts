@@ -23,13 +23,13 @@ import { type Trace, traceOf } from "./trace.js";
 const sourcesMax = 8;
 
 /** A log-uniformly distributed integer. */
-function scaled(random: Random, least: number, most: number): number {
-  return Math.round(least * (most / least) ** random.float());
+function scaled(random: Random, min: number, max: number): number {
+  return Math.round(min * (max / min) ** random.float());
 }
 
-/** A number from `least` to `most`. */
-function within(random: Random, least: number, most: number): number {
-  return least + (most - least) * random.float();
+/** A number from `min` to `max`. */
+function within(random: Random, min: number, max: number): number {
+  return min + (max - min) * random.float();
 }
 
 /** One source of requests for about this many keys. */

@@ -49,13 +49,13 @@ export const diskFaults = {
     return { errorsForMs, cause, outcome: { ...outcome, whom } };
   },
   "full-disk": async (context) => {
-    const { cluster, round, primary, bites } = context;
+    const { cluster, round, primary, markStart } = context;
     const outcome = impair(someReplica(context), { freeBytes: 2 ** 20 }, 10_000);
     // A node checks the free space only every few megabytes.
     const client = round.client({ protocol: "proxy", node: primary.id, namespace: "jobs" });
     const key = round.key("ballast");
     for (let at = 0; at < 20; at++) await client.call("SET", key, sized(String(at), 250_000));
-    bites();
+    markStart();
     return { ...(cluster.nodes.size === 1 ? outage : failover(context)), cause, outcome };
   },
   "flipped-bit": (context) =>

@@ -33,7 +33,7 @@ export const loadFaults = {
 
 /** Throttles the primary's link to `peer`, and starts the demand. */
 async function apply(
-  { cluster, round, primary, bites }: FaultContext,
+  { cluster, round, primary, markStart }: FaultContext,
   peer: LiveNode | "clients",
   options: Omit<DemandOptions, "bytesPerSecond">,
 ): Promise<Omit<Awaited<ReturnType<Fault>>, "errorsForMs">> {
@@ -41,7 +41,7 @@ async function apply(
   const narrow = { kind: "throttle", bytesPerSecond } as const;
   if (peer === "clients") cluster.network.setClientLink(primary.id, narrow);
   else cluster.network.setPair(primary.id, peer.id, narrow);
-  bites();
+  markStart();
   const { load, burstSeconds, seconds } = options;
   const link = `the link between ${primary.id} and ${peer === "clients" ? peer : peer.id}`;
   const burst = burstSeconds > 0 ? `, after a burst of ${burstSeconds} s` : "";

@@ -42,10 +42,10 @@ type Run = {
 /** @throws {HarnessFailure} when the run itself failed and says nothing about the cluster */
 export async function* runProtocols(
   plan: Run["plan"] & { readonly faults: Iterable<FaultName> },
-  { basePort, hear }: Pick<LiveOptions, "basePort" | "hear">,
+  { basePort, log: print }: Pick<LiveOptions, "basePort" | "log">,
 ): AsyncGenerator<RoundReport> {
   const clock = realClock();
-  const log = (line: string): void => hear(`${secondsOf(clock.now()).padStart(7)} ${line}`);
+  const log = (line: string): void => print(`${secondsOf(clock.now()).padStart(7)} ${line}`);
   const remaining = plan.faults[Symbol.iterator]();
   let next = remaining.next();
   while (!next.done) {
@@ -138,10 +138,16 @@ async function inject(
   const leader = await cluster.leader();
   const leaseMs = (await cluster.operator.leaseMs()) ?? cluster.options.leaseMs;
   let from = clock.now();
-  const bites = (): void => {
+  const markStart = (): void => {
     from = clock.now();
   };
-  const { outcome, ...facts } = await faults[name]({ ...tools, ...roles, cluster, leaseMs, bites });
+  const { outcome, ...facts } = await faults[name]({
+    ...tools,
+    ...roles,
+    cluster,
+    leaseMs,
+    markStart,
+  });
   if (outcome.kind !== "installed") {
     log(`${name} was not injected: ${outcome.why}`);
     return undefined;

@@ -5,7 +5,7 @@ import type { Random } from "../../../../src/base/random.js";
 import type { Invalidation } from "../../../../src/service/invalidation/invalidation.js";
 import type { Scheduler } from "../scheduler.js";
 import type { SimCluster } from "../sim-cluster.js";
-import type { Attempt, Question } from "../sim-listener.js";
+import type { Attempt, SimRequest } from "../sim-listener.js";
 import { type DatabaseReplica, ReplicatedDatabase } from "./replicated-database.js";
 
 export type LinkedRegion = {
@@ -43,11 +43,16 @@ export class LinkedWorld {
   }
 
   /** Sends a request to any running node of a region, from within it. */
-  ask(at: LinkedRegion, request: Question, timeoutMs: number, done: (end: Attempt) => void): void {
+  send(
+    at: LinkedRegion,
+    request: SimRequest,
+    timeoutMs: number,
+    done: (end: Attempt) => void,
+  ): void {
     const nodes = [...at.cluster.nodes.values()];
     const running = nodes.filter((node) => node.running !== undefined);
     const { id } = this.random.pick(running.length > 0 ? running : nodes);
-    at.cluster.door.ask(id, request, timeoutMs, done);
+    at.cluster.listener.ask(id, request, timeoutMs, done);
   }
 
   invalidate(
@@ -55,12 +60,12 @@ export class LinkedWorld {
     invalidation: Omit<Invalidation, "deadline">,
     done: (isComplete: boolean) => void,
   ): void {
-    const ask: Extract<Question, { kind: "admin" }>["ask"] = (node, deadline, respond) => {
+    const ask: Extract<SimRequest, { kind: "admin" }>["ask"] = (node, deadline, respond) => {
       node.invalidation.invalidate({ ...invalidation, deadline }, (result) => {
         respond(result.ok ? { kind: "receipt", ...result.receipt } : { kind: "lost" });
       });
     };
-    this.ask(at, { kind: "admin", ask }, invalidateMs, (attempt) => {
+    this.send(at, { kind: "admin", ask }, invalidateMs, (attempt) => {
       done(attempt.kind === "receipt" && attempt.complete);
     });
   }

@@ -13,7 +13,7 @@ import {
   type Switch,
 } from "../../../../src/sdk/failover/failover-machine.js";
 import type { Change } from "../../../../src/sdk/failover/missing-changes.js";
-import type { Question } from "../sim-listener.js";
+import type { SimRequest } from "../sim-listener.js";
 import type { LinkedRegion, LinkedWorld } from "./linked-world.js";
 
 export type FailoverPlan = {
@@ -25,7 +25,7 @@ export type FailoverPlan = {
 
 export type ChangeKind = "set" | "keys" | "tags" | "whole";
 export type ReadResult = number | "miss" | "bypass" | "failed";
-type Ask = Extract<Question, { kind: "admin" }>["ask"];
+type AdminHandler = Extract<SimRequest, { kind: "admin" }>["ask"];
 
 const namespace = "linked";
 const requestMs = 1500;
@@ -42,7 +42,7 @@ export class SimFailoverClient {
   /** Whether requests to those fail at once, instead of timing out. */
   isRefused = false;
   readonly switches: Switch[] = [];
-  losesRepetitions = false;
+  losesReplays = false;
   isStopped = false;
 
   /** Its own region is the world's first, and the others follow in order. */
@@ -133,7 +133,7 @@ export class SimFailoverClient {
     else if (task.kind === "repeat") {
       const { cluster, replay } = task;
       const ended = (isOk = false) => machine.replayed(cluster, replay, isOk, scheduler.now);
-      if (this.losesRepetitions) scheduler.after(requestMs, () => ended());
+      if (this.losesReplays) scheduler.after(requestMs, () => ended());
       else this.#invalidate(cluster, replay.change, true, ended);
     } else if (task.kind === "measure") {
       const ended = (lags?: LinkLag[]) => machine.measured(task.cluster, lags);
@@ -147,7 +147,7 @@ export class SimFailoverClient {
 
   #measure(at: LinkedRegion, reply: (lags?: LinkLag[]) => void): void {
     let lags: LinkLag[] | undefined;
-    const ask: Ask = (node, _deadline, respond) => {
+    const ask: AdminHandler = (node, _deadline, respond) => {
       const links = node.services.incomingLinks.list();
       lags = this.#world.regions.map(({ cluster }, source) => {
         const link = links.find(({ clusterId }) => clusterId === cluster.control.newest.clusterId);
@@ -159,7 +159,7 @@ export class SimFailoverClient {
       });
       respond({ kind: "lost" });
     };
-    this.#world.ask(at, { kind: "admin", ask }, requestMs, () => reply(lags));
+    this.#world.send(at, { kind: "admin", ask }, requestMs, () => reply(lags));
   }
 
   #invalidate(cluster: number, change: Change, local: boolean, done: (isOk?: true) => void): void {
@@ -173,7 +173,7 @@ export class SimFailoverClient {
   }
 
   #request(at: LinkedRegion, request: DataRequest, done: (reply?: DataReply) => void): void {
-    this.#world.ask(at, { kind: "data", request, epoch: 0 }, requestMs, (end) => {
+    this.#world.send(at, { kind: "data", request, epoch: 0 }, requestMs, (end) => {
       done(end.kind === "reply" ? end.reply : undefined);
     });
   }
@@ -200,13 +200,13 @@ export class SimFailoverClient {
 function probe({ cluster }: LinkedRegion, reply: (result: ProbeResult) => void): void {
   let result: ProbeResult = "silent";
   let open = cluster.nodes.size;
-  const ask: Ask = ({ driver }, _deadline, respond) => {
+  const ask: AdminHandler = ({ driver }, _deadline, respond) => {
     const isReady = driver.leader !== undefined && driver.holdsLease();
     if (result !== "serving") result = isReady ? "serving" : "unready";
     respond({ kind: "lost" });
   };
   for (const id of cluster.nodes.keys()) {
-    cluster.door.ask(id, { kind: "admin", ask }, probeTimeoutMs / 2, () => {
+    cluster.listener.ask(id, { kind: "admin", ask }, probeTimeoutMs / 2, () => {
       if (--open === 0) reply(result);
     });
   }

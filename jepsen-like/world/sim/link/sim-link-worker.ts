@@ -10,7 +10,7 @@ import { NodeHealth } from "../../../../src/sdk/call/node-health.js";
 import { Router } from "../../../../src/sdk/map/router.js";
 import { nearTickMs } from "../../../../src/sdk/near/near-cache.js";
 import { nearLink } from "../near-link.js";
-import type { Question } from "../sim-listener.js";
+import type { SimRequest } from "../sim-listener.js";
 import { learnMap } from "../sim-near.js";
 import type { LinkedRegion, LinkedWorld } from "./linked-world.js";
 
@@ -105,7 +105,7 @@ export class SimLinkWorker {
 
   #fetchMap(process: Process): void {
     const { scheduler } = this.#world;
-    this.#world.ask(this.#region, { kind: "map" }, nearTickMs, (attempt) => {
+    this.#world.send(this.#region, { kind: "map" }, nearTickMs, (attempt) => {
       if (attempt.kind !== "map" || attempt.map.shards.length === 0 || !process.isAlive) return;
       const { clusterId } = this.#region.cluster.control.newest;
       learnMap(process.router, attempt.map, scheduler.now, clusterId);
@@ -128,7 +128,7 @@ export class SimLinkWorker {
   #ports(process: Process, target: LinkedRegion): LinkPorts {
     const world = this.#world;
     const { scheduler, random, database } = world;
-    const { door, nodes, facts } = this.#region.cluster;
+    const { listener, nodes, facts } = this.#region.cluster;
     const call = <Result>(
       to: LinkedRegion,
       serve: (reply: (result: Result) => void) => void,
@@ -142,7 +142,7 @@ export class SimLinkWorker {
       source: {
         map: () => process.router.map,
         now: () => scheduler.now,
-        connect: nearLink({ scheduler, random, door, nodes, facts, isDeafTo: () => false }),
+        connect: nearLink({ scheduler, random, listener, nodes, facts, isBlocked: () => false }),
       },
       invalidate: (names, done) => {
         this.requests++;
@@ -165,14 +165,14 @@ export class SimLinkWorker {
 
   #beat(target: LinkedRegion, beat: Heartbeat, reply: (end: HeartbeatReply | Error) => void): void {
     let result: HeartbeatReply | Error = new Error("the target did not respond");
-    const ask: Extract<Question, { kind: "admin" }>["ask"] = (node, deadline, respond) => {
+    const ask: Extract<SimRequest, { kind: "admin" }>["ask"] = (node, deadline, respond) => {
       const sender = { by: undefined, writable: undefined, deadline };
       node.services.incomingLinks.heartbeat(beat, sender, (answer) => {
         result = answer;
         respond({ kind: "lost" });
       });
     };
-    this.#world.ask(target, { kind: "admin", ask }, requestMs, () => reply(result));
+    this.#world.send(target, { kind: "admin", ask }, requestMs, () => reply(result));
   }
 
   #deliver(target: LinkedRegion, sent: Names, reply: (end: Delivery | Error) => void): void {

@@ -142,7 +142,7 @@ function readHandlers(context: CallContext, backend: NodeBackend): UntypedServic
       }),
     ),
     listShards: read((state, request: cache.v1.ListShardsRequest) => ({
-      shards: chosenShards(state, request.ids).map((shard) => shardStatusMessage(shard, state)),
+      shards: selectShards(state, request.ids).map((shard) => shardStatusMessage(shard, state)),
     })),
     getNamespace: read((state, request: cache.v1.GetNamespaceRequest) => {
       const record = state.namespaces.get(request.name);
@@ -272,9 +272,9 @@ export function nodeStateCommand(
   if (record === undefined)
     throw refusal(`node "${request.node}" does not exist; see cachectl status`, "NOT_FOUND");
   if (record.state === "FENCED" && state !== "GONE") {
-    const then = "it rejoins automatically once it is reachable";
+    const hint = "it rejoins automatically once it is reachable";
     throw refusal(
-      `node ${record.id} is fenced because the leader cannot reach it; ${then}`,
+      `node ${record.id} is fenced because the leader cannot reach it; ${hint}`,
       "CONFLICT",
     );
   }
@@ -283,7 +283,7 @@ export function nodeStateCommand(
   return { kind: "set-node-state", node, state, resting: false, reason };
 }
 
-function chosenShards(state: ControlState, ids: readonly number[]): ControlState["shards"] {
+function selectShards(state: ControlState, ids: readonly number[]): ControlState["shards"] {
   if (ids.length === 0) return state.shards;
   return ids.map((id) => {
     const shard = state.shards[id];

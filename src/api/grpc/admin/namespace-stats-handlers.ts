@@ -24,7 +24,7 @@ export function namespaceStatsHandlers(
     getNamespaceStats: unary<cache.v1.GetNamespaceStatsRequest, Response>(
       context,
       ({ name, byShard }, deadline, reply) => {
-        statistics.ask({ namespace: name, byShard }, deadline, (response) => {
+        statistics.query({ namespace: name, byShard }, deadline, (response) => {
           if (response instanceof CacheError) reply.fail(response);
           else {
             const { rows, silent, asOf } = response;

@@ -34,12 +34,12 @@ export function operationMessages(
     if (state.operations.has(id)) continue;
     throw refusalAsOf(refusal(`operation ${id} not found`, "NOT_FOUND"), asOf);
   }
-  return wantedIn(state, filter).map((one) => operationMessage(one, state, reports));
+  return matching(state, filter).map((one) => operationMessage(one, state, reports));
 }
 
 /** The shards whose reports {@link operationMessages} reads. */
 export function shardsReadFor(filter: OperationFilter, state: ControlState): ReadonlySet<ShardId> {
-  const ids = new Set(wantedIn(state, filter).map(({ id }) => id));
+  const ids = new Set(matching(state, filter).map(({ id }) => id));
   const shards = new Set<ShardId>();
   for (const one of state.operations.values()) {
     if (one.kind === "move" && (ids.has(one.id) || ids.has(one.parent))) shards.add(one.shard);
@@ -47,15 +47,15 @@ export function shardsReadFor(filter: OperationFilter, state: ControlState): Rea
   return shards;
 }
 
-function wantedIn(
+function matching(
   state: ControlState,
   { ids, ended }: OperationFilter,
 ): readonly OperationRecord[] {
-  const isWanted = (one: OperationRecord): boolean => {
+  const matches = (one: OperationRecord): boolean => {
     if (ids.length === 0) return ended || isInProgress(one);
     return ids.includes(one.id) || (one.kind === "move" && ids.includes(one.parent));
   };
-  return [...state.operations.values()].filter(isWanted);
+  return [...state.operations.values()].filter(matches);
 }
 
 function operationMessage(

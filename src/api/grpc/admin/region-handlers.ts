@@ -40,12 +40,12 @@ function regionMessages(
   voters: ReadonlySet<NodeId>,
 ): cache.v1.Region.$Properties[] {
   const { nodes, shards, settings } = state;
-  const present = [...nodes.values()].filter((node) => node.state !== "GONE");
-  const names = [...new Set(present.map(({ region }) => region))].sort(
+  const members = [...nodes.values()].filter((node) => node.state !== "GONE");
+  const names = [...new Set(members.map(({ region }) => region))].sort(
     (a, b) => Number(b === settings.home) - Number(a === settings.home) || (a < b ? -1 : 1),
   );
   return names.map((name) => {
-    const inRegion = present.filter(({ region }) => region === name);
+    const inRegion = members.filter(({ region }) => region === name);
     const ids = inRegion.map(({ id }) => id).sort();
     const isInRegion = (member: Member | undefined): boolean =>
       member !== undefined && ids.includes(member.node);

@@ -2,7 +2,7 @@
 // bytes into the response frame. Hot path: bench:sdk.
 
 import type { ShardFastPath } from "../../../driver/shard/fast-path.js";
-import { lapsed, lapsedRead } from "../../../driver/shard/refusals.js";
+import { leaseExpired, readLeaseExpired } from "../../../driver/shard/refusals.js";
 import type { CacheError } from "../../../model/cache-error.js";
 import type { ClientId } from "../../../model/ids.js";
 import { limits } from "../../../model/limits.js";
@@ -29,7 +29,7 @@ export type SessionFastPathParts = {
 
 export class SessionFastPath {
   /** Whether the client understands hints about hot keys. */
-  takesHints = false;
+  acceptsHints = false;
   readonly #parts: SessionFastPathParts;
   readonly #plain: FastPath;
   readonly #clientIds = new RepeatedText();
@@ -37,7 +37,7 @@ export class SessionFastPath {
   #from = -1;
   /** The tags of completed requests. A set's tag is stored as its complement. */
   readonly #tags: number[] = [];
-  #answered = 0;
+  #served = 0;
 
   constructor(parts: SessionFastPathParts) {
     this.#parts = parts;
@@ -53,7 +53,7 @@ export class SessionFastPath {
     // The primary's response satisfies every read mode.
     const shard = route && this.#plain.read(route, fields.epoch, mayLoad);
     if (shard === undefined) return false;
-    this.#tags[this.#answered++] = tag;
+    this.#tags[this.#served++] = tag;
     if (!result.isHit) {
       writeMiss(out.results, tag, shard.loadStamp(this.#plain.now));
       return true;
@@ -62,7 +62,7 @@ export class SessionFastPath {
     const ttlMs = expiresAt === 0 ? -1 : Math.max(1, Math.ceil(expiresAt - item.time));
     const ageMs = Math.max(0, item.time - shard.store.writtenAt(item, result.version));
     const near = fields.near === 0 ? undefined : connection.nearTerms(namespace, item.key);
-    const hot = this.takesHints ? shard.uses.hint(item) : undefined;
+    const hot = this.acceptsHints ? shard.uses.hint(item) : undefined;
     writeHit(out.results, tag, result, ttlMs, ageMs, near, hot);
     return true;
   }
@@ -99,7 +99,7 @@ export class SessionFastPath {
     if (shard === undefined) return false;
     if (item.insync) this.#parts.awaitReplicas(tag, shard, route);
     else {
-      this.#tags[this.#answered++] = -1 - tag;
+      this.#tags[this.#served++] = -1 - tag;
       writeStored(out.results, tag, resultStatus.stored, item.sequence, 1);
     }
     return true;
@@ -109,14 +109,14 @@ export class SessionFastPath {
   end(): void {
     const from = this.#from;
     if (from < 0) return;
-    const answered = this.#answered;
+    const served = this.#served;
     this.#from = -1;
-    this.#answered = 0;
+    this.#served = 0;
     if (this.#plain.end()) return;
     this.#parts.out.results.cut(from);
-    for (const tag of this.#tags.slice(0, answered)) {
-      if (tag >= 0) this.#parts.refuse(tag, lapsedRead());
-      else this.#parts.refuse(-1 - tag, lapsed());
+    for (const tag of this.#tags.slice(0, served)) {
+      if (tag >= 0) this.#parts.refuse(tag, readLeaseExpired());
+      else this.#parts.refuse(-1 - tag, leaseExpired());
     }
   }
 

@@ -9,7 +9,7 @@ import { decodeOpening, encodeAcceptance } from "../../../stream/packets.js";
 import { takeOver } from "../../../stream/read-buffer.js";
 import { SocketStream, type Timeouts } from "../../../stream/socket-stream.js";
 import type { AccessGuard, Caller } from "../../admission/guard.js";
-import { certificateOf, shownBy } from "../../admission/presented-credentials.js";
+import { certificateOf, credentialsFrom } from "../../admission/presented-credentials.js";
 import { asCacheError, errorCloseStatus } from "../error-status.js";
 import { admit } from "../guarded.js";
 
@@ -53,16 +53,16 @@ export class FrameListener {
 
   #serve(socket: Socket): void {
     const stream = new SocketStream(socket, timeouts, openingBytesMax, writeAllAtOnce);
-    const late = setTimeout(() => stream.destroy(), openingMsMax);
+    const handshakeTimer = setTimeout(() => stream.destroy(), openingMsMax);
     this.#streams.set(stream, false);
     socket.once("close", () => {
-      clearTimeout(late);
+      clearTimeout(handshakeTimer);
       this.#streams.delete(stream);
       if (this.#streams.size === 0) this.#onEmpty?.();
     });
     stream.listen({
       frame: (bytes) => {
-        clearTimeout(late);
+        clearTimeout(handshakeTimer);
         this.#open(stream, socket, bytes);
       },
       closed: () => undefined,
@@ -102,7 +102,7 @@ export class FrameListener {
     try {
       caller = admit(guard, opening.path, () => {
         const address = socket.remoteAddress ?? "";
-        return shownBy(address, opening.authorization, () => certificateOf(socket));
+        return credentialsFrom(address, opening.authorization, () => certificateOf(socket));
       });
     } catch (error) {
       stream.end(errorCloseStatus(asCacheError(error)));

@@ -11,18 +11,18 @@ import type { ClientConnection } from "../../../service/client-connection.js";
 type Held = { readonly request: LoadRequest; readonly lease: number };
 
 export class HeldLeases {
-  readonly #connection: Pick<ClientConnection, "giveBack">;
+  readonly #connection: Pick<ClientConnection, "releaseLease">;
   /** Keyed by stamp and key, since stamps are unique only within a shard. */
   readonly #held = new Map<string, Held>();
 
-  constructor(connection: Pick<ClientConnection, "giveBack">) {
+  constructor(connection: Pick<ClientConnection, "releaseLease">) {
     this.#connection = connection;
   }
 
   /** Records a reply that the client has received. */
-  note(request: DataRequest, executed: Executed): void {
-    const isOver = executed.ok || !executed.error.retryable;
-    if (request.kind === "fill" && isOver) this.#held.delete(nameOf(request, request.lease));
+  record(request: DataRequest, executed: Executed): void {
+    const isFinal = executed.ok || !executed.error.retryable;
+    if (request.kind === "fill" && isFinal) this.#held.delete(nameOf(request, request.lease));
     const lease = leaseOf(executed);
     if (request.kind !== "load" || lease === undefined) return;
     this.#held.set(nameOf(request, lease), { request, lease });
@@ -48,7 +48,7 @@ export class HeldLeases {
   }
 
   #releaseLease({ namespace, key }: LoadRequest, lease: number): void {
-    this.#connection.giveBack({ namespace, key, lease });
+    this.#connection.releaseLease({ namespace, key, lease });
   }
 }
 

@@ -17,7 +17,7 @@ export type HeldSetsParts = {
 };
 
 /** The sentinel tag of a row that has no waiter. */
-const nobody = -1;
+const noTag = -1;
 
 export class HeldSets implements Waiter {
   /** The number of sets that the client is still waiting for. */
@@ -55,40 +55,40 @@ export class HeldSets implements Waiter {
   release(version: Sequence, ticket: number): void {
     const shard = this.#shards[ticket];
     const tag = this.#complete(ticket, undefined);
-    if (tag === nobody || shard === undefined) return;
+    if (tag === noTag || shard === undefined) return;
     this.#parts.stored(tag, version, shard.replica.achieved(version));
   }
 
   fail(error: CacheError, ticket: number): void {
     const shard = this.#shards[ticket];
     const tag = this.#complete(ticket, error);
-    if (tag !== nobody && shard !== undefined) this.#parts.failed(tag, error, shard.shard);
+    if (tag !== noTag && shard !== undefined) this.#parts.failed(tag, error, shard.shard);
   }
 
   /** Cancels a held set, freeing its tag. Returns false if no set has this tag. */
   cancel(tag: number): boolean {
     const ticket = this.#tags.indexOf(tag);
     if (ticket < 0) return false;
-    this.#tags[ticket] = nobody;
+    this.#tags[ticket] = noTag;
     this.open--;
     return true;
   }
 
   /** Call this when all callers have disconnected. */
   abandon(): void {
-    this.#tags.fill(nobody);
+    this.#tags.fill(noTag);
     this.open = 0;
   }
 
   /** Records a set's metrics, removes it, and returns its tag. */
   #complete(ticket: number, error: CacheError | undefined): number {
     this.#meters[ticket]?.add(this.#parts.now() - (this.#since[ticket] ?? longAgo), error?.code);
-    const tag = this.#tags[ticket] ?? nobody;
-    this.#tags[ticket] = nobody;
+    const tag = this.#tags[ticket] ?? noTag;
+    this.#tags[ticket] = noTag;
     // A stream may outlive the replica of a shard.
     this.#shards[ticket] = undefined;
     this.#freeTickets.push(ticket);
-    if (tag !== nobody) this.open--;
+    if (tag !== noTag) this.open--;
     return tag;
   }
 }

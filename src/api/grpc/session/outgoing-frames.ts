@@ -18,7 +18,7 @@ export class OutgoingFrames {
   #sending = new FrameWriter();
   #busy = false;
   #scheduled = false;
-  #greeted = false;
+  #hasSentHeader = false;
 
   /** @param onSent called after a frame was sent, when there is room again */
   constructor(
@@ -47,8 +47,8 @@ export class OutgoingFrames {
     if (this.#busy || this.results.length === 0) return;
     const frame = this.results;
     frame.uint(0x10, this.#envelope.mapVersion());
-    if (!this.#greeted) {
-      this.#greeted = true;
+    if (!this.#hasSentHeader) {
+      this.#hasSentHeader = true;
       frame.uint(0x18, limits.sessionOperationsMax);
       frame.text(0x22, this.#envelope.node);
     }

@@ -66,9 +66,9 @@ type RequestStreamParts = {
 };
 
 /** An operation that did not complete while its frame was being read. */
-type Open = {
+type Pending = {
   readonly tag: number;
-  answered: boolean;
+  isDone: boolean;
   /** This entry's index in the list. */
   at: number;
 };
@@ -104,11 +104,11 @@ export class RequestStream {
   readonly #reader = new FrameReader();
   readonly #operation = new OperationFrame();
   readonly #item = new ItemFrame();
-  readonly #plain: SessionFastPath;
+  readonly #fastPath: SessionFastPath;
   readonly #namespaces = new RepeatedText(namespaceName);
   readonly #clientIds = new RepeatedText();
   /** Unordered. A Map would create much garbage as operations are added and removed. */
-  readonly #open: Open[] = [];
+  readonly #open: Pending[] = [];
   readonly #held: HeldSets;
   /** The bytes of pending large writes, by tag. */
   readonly #large = new Map<number, number>();
@@ -140,11 +140,11 @@ export class RequestStream {
       now: () => context.clock.now(),
       stored: (tag, version, achieved) => {
         writeStored(this.#out.results, tag, resultStatus.stored, version, achieved);
-        this.#leave(tag);
+        this.#flushResponse(tag);
       },
       failed: (tag, error, shard) => this.#refuse(tag, withShard(error, backend.map(), shard)),
     });
-    this.#plain = new SessionFastPath({
+    this.#fastPath = new SessionFastPath({
       plain: backend.plain,
       reader: this.#reader,
       fields: this.#item,
@@ -154,7 +154,7 @@ export class RequestStream {
       awaitReplicas: (tag, shard, route) => this.#awaitReplicas(tag, shard, route),
     });
     stream.listen({
-      frame: (frame) => this.#take(frame),
+      frame: (frame) => this.#onFrame(frame),
       finished: () => this.finish(),
       closed: () => {
         this.#abandon();
@@ -170,7 +170,7 @@ export class RequestStream {
     this.#endIfDone();
   }
 
-  #take(frame: Buffer): void {
+  #onFrame(frame: Buffer): void {
     if (this.#ended) return;
     this.#reader.open(frame);
     this.#queuedMs = 0;
@@ -196,9 +196,9 @@ export class RequestStream {
         const key = reader.varint();
         if (key === 0x0a) {
           const end = reader.end(limit);
-          this.#one(end);
+          this.#dispatch(end);
           reader.at = end;
-        } else if (key === 0x10) this.#plain.takesHints = reader.varint() !== 0;
+        } else if (key === 0x10) this.#fastPath.acceptsHints = reader.varint() !== 0;
         else if (key === 0x1a) {
           const end = reader.end(limit);
           this.#receiveNearReads(reader.copy(reader.at, end));
@@ -210,10 +210,10 @@ export class RequestStream {
         isSpent = taken % operationsPerCheck === 0 && this.#share.isSpent;
         if (isSpent) break;
       }
-      this.#plain.end();
+      this.#fastPath.end();
     } catch (error) {
-      this.#plain.end();
-      this.#break(error);
+      this.#fastPath.end();
+      this.#abort(error);
     }
     this.#reading = false;
     if (reader.at < limit || isSpent || this.#isCongested()) this.#stream.pause();
@@ -232,7 +232,7 @@ export class RequestStream {
     return bytes > limits.sessionLargeBytesMax;
   }
 
-  #recordUnanswered(tag: number): void {
+  #trackLargeWrite(tag: number): void {
     const { at, end } = this.#operation;
     if (end - at > largeWriteBytes) this.#large.set(tag, end - at);
   }
@@ -274,21 +274,21 @@ export class RequestStream {
   }
 
   /** Executes the operation that ends at `end`. */
-  #one(end: number): void {
+  #dispatch(end: number): void {
     const start = this.#reader.at;
     const operation = this.#operation;
     operation.read(this.#reader, end);
     const { tag, field } = operation;
-    if (this.#queuedMs > 0 && this.#sheds()) return;
+    if (this.#queuedMs > 0 && this.#shedIfLate()) return;
     try {
       if (field !== operationField.cancel) this.#rateLimiter?.take();
       if (field === operationField.get && this.#get(tag)) return;
       if (field === operationField.set && this.#set(tag)) return;
-      this.#plain.end();
+      this.#fastPath.end();
       if (field === operationField.cancel) this.#cancel(operation.cancelled);
-      else this.#other(tag, start, end);
+      else this.#executeGeneric(tag, start, end);
     } catch (error) {
-      this.#plain.end();
+      this.#fastPath.end();
       const refusal = reported(this.#context, path, error);
       this.#refuse(tag, refusal);
       // The client reconnects with its current credentials.
@@ -297,14 +297,14 @@ export class RequestStream {
   }
 
   /** Rejects the current operation if it has waited too long. Returns whether it did. */
-  #sheds(): boolean {
+  #shedIfLate(): boolean {
     const { tag, field, deadlineMs } = this.#operation;
     if (deadlineMs === 0 || !sheddable.has(field)) return false;
     const waitedMs = this.#queuedMs;
     const now = this.#queuedAt + waitedMs;
     if (waitedMs >= deadlineMs) this.#shedder.missed(deadlineMs, now);
     else if (!this.#shedder.sheds(waitedMs, deadlineMs, now)) return false;
-    this.#plain.end();
+    this.#fastPath.end();
     this.#connection.delays.shed();
     this.#out.results.bytes(
       0x0a,
@@ -347,7 +347,7 @@ export class RequestStream {
       if (refusal !== undefined) throw refusal;
       // A traced read is logged, so it takes the general path.
       const isPlain = this.#operation.traceEnd === 0 && !(isLoad && this.#isRateDue(namespace));
-      if (isPlain && this.#plain.get(tag, namespace, isLoad)) return true;
+      if (isPlain && this.#fastPath.get(tag, namespace, isLoad)) return true;
     }
     if (!isLoad) return false;
     this.#execute(tag, plainLoad(reader, item, namespace), item.epoch);
@@ -365,24 +365,24 @@ export class RequestStream {
     if (this.#operation.traceEnd !== 0 || !this.#fitsFastPath()) return false;
     const namespace = this.#namespaces.read(reader, item.namespaceAt, item.namespaceEnd);
     if (this.#context.guard.mayDo(this.#caller, "write", namespace) !== undefined) return false;
-    return this.#plain.set(tag, namespace, this.#unanswered() < limits.sessionOperationsMax);
+    return this.#fastPath.set(tag, namespace, this.#pendingCount() < limits.sessionOperationsMax);
   }
 
   #awaitReplicas(tag: number, shard: ShardFastPath, route: FastPathRoute): void {
     const sets = this.#backend.plain.meterOf(route, "set");
     const { item, now } = this.#backend.plain;
     const deadline = respondBy(this.#operation.deadlineMs || limits.defaultDeadlineMs, now);
-    this.#recordUnanswered(tag);
+    this.#trackLargeWrite(tag);
     shard.awaitReplicas(item, deadline, this.#held, this.#held.add(tag, shard, sets, now));
   }
 
   /** The number of operations that await a response. */
-  #unanswered(): number {
+  #pendingCount(): number {
     return this.#open.length + this.#held.open;
   }
 
   /** Executes an operation outside the batch. @throws {CacheError} when it is refused */
-  #other(tag: number, start: number, end: number): void {
+  #executeGeneric(tag: number, start: number, end: number): void {
     const direct = this.#deleteOrFill();
     if (direct !== undefined) {
       this.#execute(tag, direct, this.#item.epoch);
@@ -402,22 +402,22 @@ export class RequestStream {
     const namespace = namespaceName(request.namespace);
     const refusal = this.#context.guard.mayDo(this.#caller, "write", namespace);
     if (refusal !== undefined) throw refusal;
-    const terms = { deadline: this.#admit(), trace: this.#traceOf(this.#operation) };
-    const open: Open = { tag, answered: false, at: -1 };
-    runInvalidation(invalidations, request, terms, (result) => {
-      if (open.answered) return;
+    const options = { deadline: this.#admit(), trace: this.#traceOf(this.#operation) };
+    const open: Pending = { tag, isDone: false, at: -1 };
+    runInvalidation(invalidations, request, options, (result) => {
+      if (open.isDone) return;
       this.#close(open);
       if (result instanceof CacheError) return this.#refuse(tag, result);
       writeReceipt(this.#out.results, tag, result, map().mapVersion);
-      this.#leave(tag);
+      this.#flushResponse(tag);
     });
-    if (open.answered) return;
+    if (open.isDone) return;
     open.at = this.#open.push(open) - 1;
   }
 
   /** The deadline of the current operation. @throws {CacheError} when too many are pending */
   #admit(): Instant {
-    if (this.#unanswered() >= limits.sessionOperationsMax) {
+    if (this.#pendingCount() >= limits.sessionOperationsMax) {
       const text =
         `this stream has reached its limit of ${limits.sessionOperationsMax} ` +
         "in-flight operations; back off and retry";
@@ -442,16 +442,16 @@ export class RequestStream {
 
   /** @throws {CacheError} when permission is denied or too many requests are pending */
   #execute(tag: number, request: DataRequest, epoch: number): void {
-    this.#plain.end();
+    this.#fastPath.end();
     const refusal = dataRefusal(this.#context.guard, this.#caller, request);
     if (refusal !== undefined) throw refusal;
     const trace = this.#traceOf(this.#operation);
     const deadline = this.#admit();
-    const open: Open = { tag, answered: false, at: -1 };
-    const isWanted = () => !open.answered;
+    const open: Pending = { tag, isDone: false, at: -1 };
+    const isWanted = () => !open.isDone;
     const options = { deadline, mayForward: true, epoch, isWanted, trace };
     this.#backend.cache.execute(request, options, (executed) => {
-      if (open.answered) {
+      if (open.isDone) {
         this.#leases.onUndelivered(request, executed);
         return;
       }
@@ -462,15 +462,15 @@ export class RequestStream {
         this.#respond(tag, { ok: false, error: revoked }, epoch, undefined);
         return;
       }
-      this.#leases.note(request, executed);
+      this.#leases.record(request, executed);
       const mayLoad =
         request.kind === "load" || (request.kind === "get" && request.loader !== undefined);
       this.#respond(tag, executed, epoch, mayLoad ? request.namespace : undefined);
     });
-    if (open.answered) return;
+    if (open.isDone) return;
     open.at = this.#open.push(open) - 1;
     // A step may block until a later request of this stream wakes it.
-    if (request.kind !== "step") this.#recordUnanswered(tag);
+    if (request.kind !== "step") this.#trackLargeWrite(tag);
   }
 
   /** Returns the caller's trace context. A malformed context is ignored. */
@@ -480,8 +480,8 @@ export class RequestStream {
   }
 
   /** Removes a pending operation by moving the last one into its place. */
-  #close(open: Open): void {
-    open.answered = true;
+  #close(open: Pending): void {
+    open.isDone = true;
     if (open.at < 0) return;
     const last = this.#open.pop();
     if (last === undefined || last === open) return;
@@ -498,11 +498,11 @@ export class RequestStream {
     }
     const { reply } = executed;
     if (reply.fence.epoch !== epoch || !this.#writeShort(tag, reply, loads)) {
-      const result = batchResult(reply, this.#backend.region, this.#plain.takesHints);
+      const result = batchResult(reply, this.#backend.region, this.#fastPath.acceptsHints);
       if (result.get) result.get.loadRate = this.#loadRate(loads) ?? 0;
       this.#out.results.bytes(0x0a, cache.v1.SessionResult.encode({ tag, ...result }).finish());
     }
-    this.#leave(tag);
+    this.#flushResponse(tag);
   }
 
   /**
@@ -524,7 +524,7 @@ export class RequestStream {
   #writeShortRead(tag: number, reply: GetReply, loads: string | undefined): boolean {
     const { status, servedBy, lease } = reply;
     if (servedBy.node !== this.#backend.self || servedBy.role !== "primary") return false;
-    const hot = this.#plain.takesHints ? reply.hot : undefined;
+    const hot = this.#fastPath.acceptsHints ? reply.hot : undefined;
     if (lease !== undefined) {
       if (status !== "MISS" || hot !== undefined || this.#loadRate(loads)) return false;
       writeLeased(this.#out.results, tag, lease, reply.fence);
@@ -546,11 +546,11 @@ export class RequestStream {
     if (this.#ended) return;
     const result = { tag, error: errorMessage(error) };
     this.#out.results.bytes(0x0a, cache.v1.SessionResult.encode(result).finish());
-    this.#leave(tag);
+    this.#flushResponse(tag);
   }
 
   /** Sends an encoded response with the frame being read, or at the end of the turn. */
-  #leave(tag: number): void {
+  #flushResponse(tag: number): void {
     if (this.#large.size > 0) this.#large.delete(tag);
     if (!this.#reading) this.#out.sendSoon();
   }
@@ -566,13 +566,13 @@ export class RequestStream {
   #endIfDone(): void {
     const isRead = this.#reader.at >= this.#reader.buffer.length;
     if (!this.#ending || this.#ended || !isRead) return;
-    if (this.#unanswered() > 0 || !this.#out.idle) return;
+    if (this.#pendingCount() > 0 || !this.#out.idle) return;
     this.#ended = true;
     this.#stream.end();
   }
 
   /** Closes the stream after a malformed frame, which has no usable tag to respond to. */
-  #break(error: unknown): void {
+  #abort(error: unknown): void {
     const failure =
       error instanceof FrameError
         ? new CacheError("INVALID_ARGUMENT", `malformed request: ${error.message}`)
@@ -584,7 +584,7 @@ export class RequestStream {
   #abandon(): void {
     this.#ended = true;
     this.#reader.at = this.#reader.buffer.length;
-    for (const open of this.#open) open.answered = true;
+    for (const open of this.#open) open.isDone = true;
     this.#open.length = 0;
     this.#held.abandon();
     this.#leases.giveBack();

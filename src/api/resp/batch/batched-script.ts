@@ -7,7 +7,7 @@ import { invoke } from "../../../redis/commands/invoke.js";
 import { itemCommand } from "../../../redis/commands/item-commands.js";
 import { ScriptBudget, type ScriptClock } from "../../../redis/lua/budget.js";
 import { runScript } from "../../../redis/lua/run-script.js";
-import { headOf } from "../../../redis/lua/shebang.js";
+import { parseShebang } from "../../../redis/lua/shebang.js";
 import type { Args } from "../../../redis/types/args.js";
 import type { Items } from "../../../redis/types/items.js";
 import { isError, type Reply } from "../../../resp/reply.js";
@@ -23,7 +23,7 @@ const instructionsPerElement = 16;
 export function runBatchedScript(client: Client, items: Items, request: Args): Reply {
   const script = scriptCallOf(client, request) ?? decline();
   items.work.charge(request.length / 2);
-  const isRead = script.isRead || headOf(script.source).isRead;
+  const isRead = script.isRead || parseShebang(script.source).isRead;
   const call = (args: Args): Reply => {
     const command = itemCommand(args[0]) ?? decline();
     if (malformed(command, args) !== undefined || (isRead && command.writes)) decline();

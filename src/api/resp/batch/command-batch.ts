@@ -6,7 +6,7 @@
 import { performance } from "node:perf_hooks";
 import { viewOf } from "../../../base/byte-ranges.js";
 import { bytesEqual } from "../../../base/bytes.js";
-import { lapsed, lapsedRead } from "../../../driver/shard/refusals.js";
+import { leaseExpired, readLeaseExpired } from "../../../driver/shard/refusals.js";
 import type { Slot } from "../../../model/ids.js";
 import { longStepsSince } from "../../../model/long-steps/signals.js";
 import { noSequence } from "../../../model/sequence.js";
@@ -21,7 +21,7 @@ import type { RateLimiter } from "../../admission/rate-limiter.js";
 import { type Client, isClientCommand } from "../client.js";
 import { callOf } from "../command-stats.js";
 import { errorOf } from "../data.js";
-import type { Facts } from "../namespace-facts.js";
+import type { NamespaceMeta } from "../namespace-meta.js";
 import { mayJoin } from "../shared-steps.js";
 import { acceptQueued, type BatchExecutor } from "./batch-executor.js";
 import type { Candidate } from "./operation.js";
@@ -38,7 +38,7 @@ const operationMsMax = 5;
 const sameKeyWritesMax = 3;
 
 /** The commands of a connection that have no reply yet. */
-export type Earlier = { blocks(slot: Slot): boolean };
+export type PendingCommands = { blocks(slot: Slot): boolean };
 
 export class CommandBatch {
   readonly #executor: BatchExecutor;
@@ -54,8 +54,8 @@ export class CommandBatch {
   #skippedClient = 0;
 
   // The current batch.
-  #facts!: Facts;
-  #earlier: Earlier | undefined;
+  #meta!: NamespaceMeta;
+  #earlier: PendingCommands | undefined;
   #run: PendingRun | undefined;
   #firstNumber = 0;
   #mayRead = false;
@@ -79,7 +79,7 @@ export class CommandBatch {
     parser: RequestParser,
     client: Client,
     limiter: RateLimiter | undefined,
-    earlier: Earlier | undefined,
+    earlier: PendingCommands | undefined,
   ): boolean | PendingRun {
     if (this.#skips > 0 && client.id === this.#skippedClient) {
       this.#skips--;
@@ -90,7 +90,7 @@ export class CommandBatch {
     const { view, unreadAt: start, unreadEnd } = parser;
     if (!this.#select(client)) return false;
     // Commands such as PING are not batched, and should not pay for the clock and the lease.
-    const item = this.#facts.tag === undefined ? batch.item : undefined;
+    const item = this.#meta.tag === undefined ? batch.item : undefined;
     if (!operation.decode(view, start, unreadEnd, item)) return false;
     if (!this.#begin(client, earlier)) return false;
     const written = writer.length;
@@ -136,7 +136,7 @@ export class CommandBatch {
     const bytes = writer.take();
     client.received(bytes.length);
     if (executor.end()) return { kind: "encoded", bytes };
-    return executor.operation.isRead ? undefined : errorOf(lapsed());
+    return executor.operation.isRead ? undefined : errorOf(leaseExpired());
   }
 
   /** One admitted command as a run; undefined if it cannot be forwarded in one. */
@@ -158,11 +158,11 @@ export class CommandBatch {
   #select(client: Client): boolean {
     // Only a step reports what client-side caches and the importer need.
     if (client.tracker !== undefined || client.isImporter) return false;
-    this.#facts = client.services.data.options.facts.of(client.namespace);
+    this.#meta = client.services.data.options.meta.of(client.namespace);
     return true;
   }
 
-  #begin(client: Client, earlier: Earlier | undefined): boolean {
+  #begin(client: Client, earlier: PendingCommands | undefined): boolean {
     if (!this.#executor.begin(client.namespace)) return false;
     this.#earlier = earlier;
     this.#firstNumber = this.#number;
@@ -187,14 +187,14 @@ export class CommandBatch {
       return this.#mayRead;
     }
     // Only a step reports keyspace events.
-    this.#mayWrite ||= !this.#facts.emitsEvents() && client.may("write", route.name);
+    this.#mayWrite ||= !this.#meta.emitsEvents() && client.may("write", route.name);
     return this.#mayWrite;
   }
 
   #admitsCommand(client: Client): boolean {
     const { operation, route } = this.#executor;
     const { command, form } = operation.candidate;
-    if (route.readMode === "session" || this.#facts.clusterVersion < longStepsSince) return false;
+    if (route.readMode === "session" || this.#meta.clusterVersion < longStepsSince) return false;
     if (isClientCommand(command)) {
       // Scripts and transactions wait for all earlier commands.
       if (this.#earlier !== undefined || this.#run !== undefined) return false;
@@ -205,7 +205,7 @@ export class CommandBatch {
       key !== undefined && this.#lastKey !== undefined && bytesEqual(key, this.#lastKey);
     this.#lastKey = key;
     this.#sameKeyWrites = isSame ? this.#sameKeyWrites + 1 : 0;
-    if (this.#sameKeyWrites < sameKeyWritesMax || !mayJoin(command, this.#facts)) return true;
+    if (this.#sameKeyWrites < sameKeyWritesMax || !mayJoin(command, this.#meta)) return true;
     this.#skips = sameKeyWritesMax + 1;
     this.#skippedClient = client.id;
     return false;
@@ -253,7 +253,7 @@ export class CommandBatch {
     const { batch, shard } = this.#executor;
     if (this.#earlier === undefined && batch.leadsAll) return false;
     return keys.some((key) => {
-      const slot = this.#facts.slotOf(key);
+      const slot = this.#meta.slotOf(key);
       if (slot === first) return false;
       return shard === undefined || !batch.leads(slot) || this.#earlier?.blocks(slot) === true;
     });
@@ -267,7 +267,7 @@ export class CommandBatch {
     if (candidate.spread !== "list" || !this.#mayForward(client)) return false;
     const number = ++this.#number;
     const name = calls[0]?.args[0] as Uint8Array;
-    const slots = keys.map(this.#facts.slotOf);
+    const slots = keys.map(this.#meta.slotOf);
     const shards = slots.map((slot) => this.#forwarder.targetOf(slot));
     const local = [name];
     for (let i = 0; i < keys.length; i++) {
@@ -341,7 +341,7 @@ export class CommandBatch {
     for (let at = start; this.#executor.decode(view, at, end); at = operation.end) {
       const { candidate, calls, isRead } = operation;
       const isTransaction = candidate.form === "transaction";
-      const error = errorOf(isRead ? lapsedRead() : lapsed());
+      const error = errorOf(isRead ? readLeaseExpired() : leaseExpired());
       if (isTransaction) acceptQueued(this.#writer, calls.length);
       this.#writer.reply(error);
       const { command, name } = isTransaction ? this.#exec : candidate;

@@ -20,7 +20,7 @@ const laneCount = 16;
 
 /** The step of a group, as one of its members sees it. */
 export type JoinedStep = {
-  readonly answer: MaybeAsync<StepResponse>;
+  readonly response: MaybeAsync<StepResponse>;
   /** The position of the member's first reply. */
   readonly from: number;
   /** Whether it has taken effect, and waits at most for replicas. */
@@ -124,16 +124,16 @@ function start(lane: Lane): void {
   for (const { commands } of members) for (const { args } of commands) all.push(args);
   const key = keysOf(command.command, command.args)[0] ?? emptyBytes;
   const before = writesInWait();
-  let answer: MaybeAsync<StepResponse>;
+  let response: MaybeAsync<StepResponse>;
   try {
-    answer = data.step(clientOf(first, members), key, { work: commandsOf(all), isRead: false });
+    response = data.step(clientOf(first, members), key, { work: commandsOf(all), isRead: false });
   } catch (error) {
-    answer = Promise.reject(error);
+    response = Promise.reject(error);
   }
   const isApplied = writesInWait() === before && primaryOf(first.slot)?.mayServe() === true;
   let from = 0;
   for (const member of members) {
-    member.started(member, { answer, from, isApplied });
+    member.started(member, { response, from, isApplied });
     from += member.commands.length;
   }
 }

@@ -19,9 +19,9 @@ import type { Client } from "../client.js";
 import { type Call, callOf } from "../command-stats.js";
 import { errorOf } from "../data.js";
 import { andThen } from "../maybe-async.js";
-import type { Due } from "../replies-due.js";
+import type { ReplyEntry } from "../reply-queue.js";
 import type { SlotCommand, SlotQueues } from "../slot-queues.js";
-import { runShares } from "../spread.js";
+import { runPerSlot } from "../spread.js";
 import type { Candidate } from "./operation.js";
 
 /** A client's request, with its place in the run's input and among the local replies. */
@@ -51,10 +51,10 @@ export class RunCommand extends RemoteCommand {
 /** Takes the replies of a run, in their order. */
 export type RunOutput = {
   /** Reserves a place for a reply before those that remain in the run. */
-  open(call?: Call): Due;
-  complete(due: Due, reply: Reply): void;
+  open(call?: Call): ReplyEntry;
+  complete(due: ReplyEntry, reply: Reply): void;
   /** Queues a command again. Its reply completes `due`. */
-  repeat(command: RunCommand, args: Args, due: Due): SlotCommand;
+  repeat(command: RunCommand, args: Args, due: ReplyEntry): SlotCommand;
   readonly queues: Pick<SlotQueues, "resume" | "remove">;
 };
 
@@ -158,15 +158,15 @@ export class PendingRun implements Run {
   #record(from: number, to: number): boolean {
     const { commands, namespace } = this;
     const { request, slot, shard, sequence } = commands[from] as RunCommand;
-    let isAnswered = true;
-    for (let at = from; at < to; at++) isAnswered &&= commands[at]?.outcome === "answered";
-    if (isAnswered && sequence !== noSequence) {
+    let hasReplies = true;
+    for (let at = from; at < to; at++) hasReplies &&= commands[at]?.outcome === "answered";
+    if (hasReplies && sequence !== noSequence) {
       this.#client.noteWrite(namespace, slot, shard.id, sequence, this.#mapVersion);
     }
     // Later failures may only be consequences of the first.
-    if (!this.#hasFailed) request.candidate.remote.note(isAnswered);
-    this.#hasFailed ||= !isAnswered;
-    return isAnswered;
+    if (!this.#hasFailed) request.candidate.remote.note(hasReplies);
+    this.#hasFailed ||= !hasReplies;
+    return hasReplies;
   }
 
   #write(from: number, to: number): void {
@@ -218,7 +218,7 @@ function readMissingKeys(
   { command, args }: Call,
   missing: readonly RunCommand[],
   known: Reply,
-  due: Due,
+  due: ReplyEntry,
   output: RunOutput,
 ): void {
   const others = new Set([...args.keys()].slice(1));
@@ -234,12 +234,12 @@ function readMissingKeys(
   });
   const shares = [...parts, { slot: 0 as Slot, key: emptyBytes, indexes: [...others] }];
   let started = 0;
-  const whole = runShares(command as ItemCommand, args, shares, () => {
+  const combined = runPerSlot(command as ItemCommand, args, shares, () => {
     const part = parts[started++];
     if (part !== undefined) output.queues.resume(part.queued);
     return part?.reply ?? known;
   });
-  void andThen(whole, (reply) => {
+  void andThen(combined, (reply) => {
     for (const { queued } of parts.slice(started)) output.queues.remove(queued);
     output.complete(due, reply);
   });

@@ -24,12 +24,12 @@ type TrackingOptions = Pick<Tracker, "mode" | "prefixes" | "redirect" | "isNoLoo
 
 /** @throws {CommandError} when the options are malformed or conflict */
 function optionsOf(client: Client, args: Args): TrackingOptions {
-  const chosen = new Set<string>();
+  const flags = new Set<string>();
   const prefixes: string[] = [];
   let redirect = 0;
   for (let at = 3; at < args.length; at++) {
     const option = upper(args[at]);
-    if (["BCAST", "OPTIN", "OPTOUT", "NOLOOP"].includes(option)) chosen.add(option);
+    if (["BCAST", "OPTIN", "OPTOUT", "NOLOOP"].includes(option)) flags.add(option);
     else if (option === "PREFIX" && at + 1 < args.length) {
       prefixes.push(textOf(args[++at] ?? none));
     } else if (option === "REDIRECT" && at + 1 < args.length) {
@@ -41,41 +41,41 @@ function optionsOf(client: Client, args: Args): TrackingOptions {
     } else throw new CommandError(syntaxError);
   }
   if (upper(args[2]) === "ON") {
-    const [isBroad, optsIn] = [chosen.has("BCAST"), chosen.has("OPTIN")];
-    if (prefixes.length > 0 && !isBroad) {
+    const [isBcast, optsIn] = [flags.has("BCAST"), flags.has("OPTIN")];
+    if (prefixes.length > 0 && !isBcast) {
       throw new CommandError("ERR PREFIX option requires BCAST mode to be enabled");
     }
-    if (isBroad && (optsIn || chosen.has("OPTOUT"))) {
+    if (isBcast && (optsIn || flags.has("OPTOUT"))) {
       throw new CommandError("ERR OPTIN and OPTOUT are not compatible with BCAST");
     }
-    if (optsIn && chosen.has("OPTOUT")) {
+    if (optsIn && flags.has("OPTOUT")) {
       throw new CommandError("ERR You can't specify both OPTIN mode and OPTOUT mode");
     }
   }
   const modes: TrackingMode[] = ["bcast", "optin", "optout"];
-  const mode = modes.find((one) => chosen.has(one.toUpperCase())) ?? "default";
-  return { mode, prefixes, redirect, isNoLoop: chosen.has("NOLOOP") };
+  const mode = modes.find((one) => flags.has(one.toUpperCase())) ?? "default";
+  return { mode, prefixes, redirect, isNoLoop: flags.has("NOLOOP") };
 }
 
 /** @throws {CommandError} when a client with tracking enabled cannot change to this mode */
 function checkModeChange(from: TrackingMode, to: TrackingMode): void {
-  const isBroad = (from === "bcast") !== (to === "bcast");
+  const isBcast = (from === "bcast") !== (to === "bcast");
   const isOpposite = from !== to && from.startsWith("opt") && to.startsWith("opt");
-  if (!isBroad && !isOpposite) return;
-  const what = isBroad ? "BCAST mode on/off" : "OPTIN/OPTOUT mode";
-  const how = "before disabling tracking for this client, and then re-enabling it";
-  throw new CommandError(`ERR You can't switch ${what} ${how} with a different mode.`);
+  if (!isBcast && !isOpposite) return;
+  const what = isBcast ? "BCAST mode on/off" : "OPTIN/OPTOUT mode";
+  const condition = "before disabling tracking for this client, and then re-enabling it";
+  throw new CommandError(`ERR You can't switch ${what} ${condition} with a different mode.`);
 }
 
 /** @throws {CommandError} when prefixes overlap, which would notify the client twice */
-function requireDisjoint(present: readonly string[], added: readonly string[]): void {
+function requireDisjoint(existing: readonly string[], added: readonly string[]): void {
   const overlap = (a: string, b: string) => a.startsWith(b) || b.startsWith(a);
   const fail = (one: string, kind: string, other: string): never => {
     const rule = "Prefixes for a single client must not overlap.";
     throw new CommandError(`ERR Prefix '${one}' overlaps with ${kind} prefix '${other}'. ${rule}`);
   };
   for (const [at, one] of added.entries()) {
-    const old = present.find((other) => overlap(one, other));
+    const old = existing.find((other) => overlap(one, other));
     if (old !== undefined) fail(one, "an existing", old);
     const other = added.slice(at + 1).find((next) => overlap(one, next));
     if (other !== undefined) fail(one, "another provided", other);
@@ -95,7 +95,7 @@ export function track(client: Client, args: Args): Reply | Promise<Reply> {
   }
   if (tracker === undefined) {
     requireDisjoint([], options.prefixes);
-    return begin(client, { ...options, prefixes: options.prefixes.toSorted() });
+    return enableTracking(client, { ...options, prefixes: options.prefixes.toSorted() });
   }
   checkModeChange(tracker.mode, options.mode);
   requireDisjoint(tracker.prefixes, options.prefixes);
@@ -106,7 +106,7 @@ export function track(client: Client, args: Args): Reply | Promise<Reply> {
   return ok;
 }
 
-async function begin(client: Client, options: TrackingOptions): Promise<Reply> {
+async function enableTracking(client: Client, options: TrackingOptions): Promise<Reply> {
   const { tracking, clients } = client.services;
   // A transaction continues after its client has disconnected, and nothing would end the tracker.
   if (!clients.has(client.id)) return ok;
@@ -120,7 +120,7 @@ async function begin(client: Client, options: TrackingOptions): Promise<Reply> {
     changed: [],
     caching: undefined,
     cachesReads: options.mode !== "optin",
-    forget: (changed) => {
+    invalidate: (changed) => {
       const { redirect } = tracker;
       const recipient = redirect === 0 ? client : clients.get(redirect);
       // If their users now differ, send a full invalidation, which reveals no keys.
@@ -132,7 +132,7 @@ async function begin(client: Client, options: TrackingOptions): Promise<Reply> {
           isBroken = true;
         }
       } else if (recipient.version === 3) recipient.push(invalidation(keys), "invalidation");
-      else if (recipient.followed.channel.has(invalidationChannel)) {
+      else if (recipient.subscribed.channel.has(invalidationChannel)) {
         recipient.push(["message", invalidationChannel, keys]);
       }
     },
@@ -142,36 +142,36 @@ async function begin(client: Client, options: TrackingOptions): Promise<Reply> {
   return ok;
 }
 
-export function caching({ tracker }: Client, response: string): Reply {
+export function caching({ tracker }: Client, choice: string): Reply {
   const mode = tracker?.mode;
   if (tracker === undefined || (mode !== "optin" && mode !== "optout")) {
     const needed = "in tracking mode with OPTIN or OPTOUT mode enabled";
     return errorReply(`ERR CLIENT CACHING can be called only when the client is ${needed}`);
   }
-  if (response !== "YES" && response !== "NO") return errorReply(syntaxError);
-  const needed = response === "YES" ? "optin" : "optout";
+  if (choice !== "YES" && choice !== "NO") return errorReply(syntaxError);
+  const needed = choice === "YES" ? "optin" : "optout";
   if (mode !== needed) {
     const rule = `is only valid when tracking is enabled in ${needed.toUpperCase()} mode.`;
-    return errorReply(`ERR CLIENT CACHING ${response} ${rule}`);
+    return errorReply(`ERR CLIENT CACHING ${choice} ${rule}`);
   }
-  tracker.caching = response === "YES";
+  tracker.caching = choice === "YES";
   return ok;
 }
 
 export function trackingInfo({ tracker, services }: Client): Reply {
   const flags = [tracker === undefined ? "off" : "on"];
   if (tracker !== undefined) {
-    const { mode, caching: response, isNoLoop, redirect } = tracker;
+    const { mode, caching: choice, isNoLoop, redirect } = tracker;
     if (mode !== "default") flags.push(mode);
-    if (response !== undefined) flags.push(response ? "caching-yes" : "caching-no");
+    if (choice !== undefined) flags.push(choice ? "caching-yes" : "caching-no");
     if (isNoLoop) flags.push("noloop");
     if (redirect !== 0 && !services.clients.has(redirect)) flags.push("broken_redirect");
   }
-  const followsAll = tracker?.mode === "bcast" && tracker.prefixes.length === 0;
+  const tracksAll = tracker?.mode === "bcast" && tracker.prefixes.length === 0;
   const entries: [Reply, Reply][] = [
     ["flags", { kind: "set", items: flags }],
     ["redirect", tracker?.redirect ?? -1],
-    ["prefixes", followsAll ? [""] : (tracker?.prefixes ?? [])],
+    ["prefixes", tracksAll ? [""] : (tracker?.prefixes ?? [])],
   ];
   return { kind: "map", entries };
 }

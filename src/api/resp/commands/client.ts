@@ -15,7 +15,7 @@ import { isVisible, mayControl, viewerOf } from "../client-visibility.js";
 import { caching, track, trackingInfo } from "./client-tracking.js";
 
 const none = emptyBytes;
-const notOwn = errorReply(
+const otherUserError = errorReply(
   "NOPERM the connection belongs to another user; this requires the operator role on *",
 );
 
@@ -26,8 +26,8 @@ export function nameOf(arg: Uint8Array | undefined): string {
   throw new CommandError("ERR Client names cannot contain spaces, newlines or special characters.");
 }
 
-function flagsOf({ followed, transaction, tracker, waits }: Client): string {
-  const { channel, pattern, shard } = followed;
+function flagsOf({ subscribed, transaction, tracker, waits }: Client): string {
+  const { channel, pattern, shard } = subscribed;
   const flags = [
     channel.size + pattern.size + shard.size > 0 ? "P" : "",
     transaction === undefined ? "" : "x",
@@ -40,10 +40,10 @@ function flagsOf({ followed, transaction, tracker, waits }: Client): string {
 
 /** Formats the fields in Redis's order, since tools parse them. Buffer fields are always 0. */
 export function lineOf(client: Client): string {
-  const { id, address, localAddress, name, since, database, followed, lastCommand, version } =
+  const { id, address, localAddress, name, since, database, subscribed, lastCommand, version } =
     client;
   const seconds = Math.floor((Date.now() - since) / 1000);
-  const { channel, pattern, shard } = followed;
+  const { channel, pattern, shard } = subscribed;
   const fields = {
     id,
     addr: address,
@@ -113,7 +113,7 @@ function filterFor(self: Client, option: string, value: string): Filter {
       if (!["normal", "pubsub", "master", "replica", "slave"].includes(type)) {
         throw new CommandError(`ERR Unknown client type '${value}'`);
       }
-      return ({ followed: { channel, pattern, shard } }) =>
+      return ({ subscribed: { channel, pattern, shard } }) =>
         type === (channel.size + pattern.size + shard.size > 0 ? "pubsub" : "normal");
     }
     case "SKIPME":
@@ -129,7 +129,7 @@ function kill(self: Client, args: Args): Reply {
     const address = textOf(args[2] ?? none);
     const match = clients.find((one) => one.address === address);
     if (match === undefined) return errorReply("ERR No such client");
-    if (!mayControl(self, match)) return notOwn;
+    if (!mayControl(self, match)) return otherUserError;
     match.end();
     return ok;
   }
@@ -142,13 +142,15 @@ function kill(self: Client, args: Args): Reply {
     filters.push(filterFor(self, option, textOf(value)));
   }
   const matches = clients.filter(
-    (one) => !(skipsSelf && one === self) && filters.every((fits) => fits(one)),
+    (one) => !(skipsSelf && one === self) && filters.every((filter) => filter(one)),
   );
-  const own = matches.filter((one) => mayControl(self, one));
-  for (const one of own) one.end();
+  const killable = matches.filter((one) => mayControl(self, one));
+  for (const one of killable) one.end();
   // An error for invisible connections would reveal them.
   const viewer = viewerOf(self);
-  return own.length === 0 && matches.some((one) => isVisible(one, viewer)) ? notOwn : own.length;
+  return killable.length === 0 && matches.some((one) => isVisible(one, viewer))
+    ? otherUserError
+    : killable.length;
 }
 
 /**
@@ -176,7 +178,8 @@ async function list(self: Client, args: Args): Promise<Reply> {
     return { kind: "text", text: lines.join("") };
   }
   const matches = [...clients.values()].filter(
-    (one) => isVisible(one, viewer) && (filters.length === 0 || filters.some((fits) => fits(one))),
+    (one) =>
+      isVisible(one, viewer) && (filters.length === 0 || filters.some((filter) => filter(one))),
   );
   return { kind: "text", text: matches.map((one) => `${lineOf(one)}\n`).join("") };
 }
@@ -232,14 +235,14 @@ function client(self: Client, args: Args): Reply | undefined | Promise<Reply> {
   }
 }
 
-function unblock(self: Client, [, , id, how]: Args): Reply {
-  if (!["", "TIMEOUT", "ERROR"].includes(upper(how))) {
+function unblock(self: Client, [, , id, reason]: Args): Reply {
+  if (!["", "TIMEOUT", "ERROR"].includes(upper(reason))) {
     return errorReply("ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR");
   }
   const blocked = self.services.clients.get(integerOf(id));
   if (blocked === undefined) return 0;
-  if (!mayControl(self, blocked)) return notOwn;
-  return blocked.waits.end(upper(how) === "ERROR" ? "error" : "timeout") ? 1 : 0;
+  if (!mayControl(self, blocked)) return otherUserError;
+  return blocked.waits.end(upper(reason) === "ERROR" ? "error" : "timeout") ? 1 : 0;
 }
 
 const parts = {

@@ -21,11 +21,11 @@ const keysInOptions = new Set(["sort", "sort_ro", "georadius", "georadiusbymembe
 
 /** COMMAND LIST: commands and their subcommands. ACL categories map to command groups. */
 function listCommands(commands: readonly Command[], args: Args): Reply {
-  const [, , option, by, wanted = none] = args;
+  const [, , option, by, operand = none] = args;
   const filter = upper(by);
   const isValid = upper(option) === "FILTERBY" && ["MODULE", "ACLCAT", "PATTERN"].includes(filter);
   if (args.length > 2 && (args.length !== 5 || !isValid)) throw new CommandError(syntaxError);
-  const value = textOf(wanted).toLowerCase();
+  const value = textOf(operand).toLowerCase();
   return commands
     .filter(({ group }) => filter !== "MODULE" && (filter !== "ACLCAT" || group === value))
     .flatMap(({ name, parts = {} }) => [
@@ -75,7 +75,7 @@ function describeCommand(command: Command): Reply {
   return [name, arity, flagsOf(command), first, last, step, [category], [], [], []];
 }
 
-function documented({ name, summary, group }: Command): readonly [Reply, Reply] {
+function docsOf({ name, summary, group }: Command): readonly [Reply, Reply] {
   const entries: [Reply, Reply][] = [
     ["summary", summary],
     ["since", "1.0.0"],
@@ -103,8 +103,8 @@ export function command(client: Client, args: Args): Reply {
       });
     }
     case "DOCS": {
-      const chosen = names.length === 0 ? commands : names.flatMap((name) => named(name) ?? []);
-      return { kind: "map", entries: chosen.map(documented) };
+      const selected = names.length === 0 ? commands : names.flatMap((name) => named(name) ?? []);
+      return { kind: "map", entries: selected.map(docsOf) };
     }
     // GETKEYS
     default: {

@@ -50,8 +50,8 @@ function hello(client: Client, args: Args): Reply {
   const failure = credentials && client.signIn(...credentials);
   if (failure !== undefined) return failure;
   if (client.caller === undefined) {
-    const how = "HELLO must be called with the client already authenticated";
-    return errorReply(`NOAUTH ${how}, otherwise the HELLO <proto> AUTH <user> <pass> option`);
+    const rule = "HELLO must be called with the client already authenticated";
+    return errorReply(`NOAUTH ${rule}, otherwise the HELLO <proto> AUTH <user> <pass> option`);
   }
   client.version = requested;
   if (name !== undefined) client.name = name;
@@ -69,7 +69,7 @@ function hello(client: Client, args: Args): Reply {
 
 function reset(self: Client): Reply {
   const { pubsub, tracking, databases } = self.services;
-  pubsub.leaveAll(self);
+  pubsub.unsubscribeAll(self);
   self.services.stats.monitors.remove(self);
   if (self.tracker !== undefined) tracking.end(self.tracker);
   self.tracker = undefined;
@@ -85,7 +85,7 @@ function reset(self: Client): Reply {
   return { kind: "status", text: "RESET" };
 }
 
-const always = { isForSubscribers: true } as const;
+const forSubscribers = { isForSubscribers: true } as const;
 
 const ownCommands = clientCommands("connection", {
   ping: [-1, "Returns PONG, or the given message.", { isForSubscribers: true, serve: ping }],
@@ -124,12 +124,16 @@ const ownCommands = clientCommands("connection", {
     },
   ],
   asking: [1, "Has no effect: slots are never partially migrated.", { serve: () => ok }],
-  reset: [1, "Resets the connection state.", { ...always, isImmediate: true, serve: reset }],
+  reset: [
+    1,
+    "Resets the connection state.",
+    { ...forSubscribers, isImmediate: true, serve: reset },
+  ],
   quit: [
     -1,
     "Closes the connection.",
     {
-      ...always,
+      ...forSubscribers,
       isImmediate: true,
       serve: (self) => {
         self.end();

@@ -16,7 +16,7 @@ import { errorOf } from "../data.js";
 
 /** How long a waiter keeps its queue position without polling. */
 const placeMs = 5000;
-const wants = ["TAKE", "RENEW", "LEAVE"];
+const lockActions = ["TAKE", "RENEW", "LEAVE"];
 
 function durationOf(arg: Uint8Array | undefined): number {
   const ms = parseDuration(textOf(arg ?? new Uint8Array(0)));
@@ -24,7 +24,7 @@ function durationOf(arg: Uint8Array | undefined): number {
   throw new CommandError("ERR invalid duration; use milliseconds or a value such as 10s or 1m");
 }
 
-async function ask(
+async function execute(
   client: Client,
   key: Uint8Array | undefined,
   query: () => CoordinationRequest,
@@ -34,7 +34,7 @@ async function ask(
     const request = coordinationStep({ namespace, key: key ?? new Uint8Array(0) }, query());
     const moved = services.data.redirection(client, request.key);
     if (moved !== undefined) return moved;
-    const reply = await services.data.ask(request, { readYourWrites });
+    const reply = await services.data.execute(request, { readYourWrites });
     if (reply instanceof CacheError) return errorOf(reply);
     if (reply.kind !== "step") throw new CommandError("ERR unexpected response from the shard");
     const response = decodeResponse(reply.result);
@@ -48,7 +48,7 @@ async function ask(
 }
 
 function limit(client: Client, [, key, max, period, cost]: Args): Promise<Reply> {
-  return ask(client, key, () =>
+  return execute(client, key, () =>
     limitQuery({
       max: integerOf(max),
       periodMs: durationOf(period),
@@ -58,10 +58,10 @@ function limit(client: Client, [, key, max, period, cost]: Args): Promise<Reply>
 }
 
 function lock(client: Client, [, want, key, owner, ttl]: Args): Promise<Reply> {
-  return ask(client, key, () =>
+  return execute(client, key, () =>
     lockQuery({
       owner: textOf(owner ?? new Uint8Array(0)),
-      want: wants.indexOf(upper(want)),
+      want: lockActions.indexOf(upper(want)),
       ttlMs: ttl === undefined ? 0 : durationOf(ttl),
       placeMs,
     }),

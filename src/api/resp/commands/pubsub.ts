@@ -10,11 +10,17 @@ import type { ChannelKind } from "../push/pubsub.js";
 import { mayMatchEvents } from "../push/remote-subscribers.js";
 
 const none = emptyBytes;
-const verbs: { readonly [Kind in ChannelKind]: string } = { channel: "", pattern: "p", shard: "s" };
+const prefixes: { readonly [Kind in ChannelKind]: string } = {
+  channel: "",
+  pattern: "p",
+  shard: "s",
+};
 
 /** The client's subscription count, as Redis reports it. */
-function countOf({ followed }: Client, kind: ChannelKind): number {
-  return kind === "shard" ? followed.shard.size : followed.channel.size + followed.pattern.size;
+function countOf({ subscribed }: Client, kind: ChannelKind): number {
+  return kind === "shard"
+    ? subscribed.shard.size
+    : subscribed.channel.size + subscribed.pattern.size;
 }
 
 function notification(client: Client, verb: string, name: Reply, kind: ChannelKind): Reply {
@@ -23,23 +29,23 @@ function notification(client: Client, verb: string, name: Reply, kind: ChannelKi
 
 type Pushes = NonNullable<ClientCommand["pushes"]>;
 
-const follow =
+const subscribe =
   (kind: ChannelKind): Pushes =>
   (client, args) =>
     args.slice(1).map((name) => {
-      client.services.pubsub.follow(client, kind, textOf(name));
-      return notification(client, `${verbs[kind]}subscribe`, name, kind);
+      client.services.pubsub.subscribe(client, kind, textOf(name));
+      return notification(client, `${prefixes[kind]}subscribe`, name, kind);
     });
 
-const leave =
+const unsubscribe =
   (kind: ChannelKind): Pushes =>
   (client, args) => {
     const named = args.slice(1).map(textOf);
-    const names = named.length > 0 ? named : [...client.followed[kind]];
-    const verb = `${verbs[kind]}unsubscribe`;
+    const names = named.length > 0 ? named : [...client.subscribed[kind]];
+    const verb = `${prefixes[kind]}unsubscribe`;
     if (names.length === 0) return [notification(client, verb, null, kind)];
     return names.map((name) => {
-      client.services.pubsub.leave(client, kind, name);
+      client.services.pubsub.unsubscribe(client, kind, name);
       return notification(client, verb, bytesOf(name), kind);
     });
   };
@@ -60,7 +66,7 @@ function pushCommand(pushes: Pushes): Pick<ClientCommand, "serve" | "pushes" | "
  * Nodes generate keyspace events only for known subscribers, so the confirmation waits for that.
  */
 function subscribeCommand(kind: ChannelKind): ReturnType<typeof pushCommand> {
-  const row = pushCommand(follow(kind));
+  const row = pushCommand(subscribe(kind));
   const serveLater = async (client: Client, args: Args): Promise<Reply> => {
     // Reserve the empty reply's position first, so that later pushes queue behind it.
     await Promise.resolve();
@@ -100,22 +106,26 @@ async function pubsub(client: Client, args: Args): Promise<Reply> {
 }
 
 // Messages are sent in order. Only the number of receivers has to be awaited.
-const sends = { writes: true, isOvertaken: true } as const;
+const publishFlags = { writes: true, isPipelined: true } as const;
 const parts = { channels: -2, shardchannels: -2, numsub: -2, shardnumsub: -2, numpat: 2 };
 
 export const pubsubCommands = clientCommands("pubsub", {
   subscribe: [-2, "Subscribes to channels.", subscribeCommand("channel")],
-  unsubscribe: [-1, "Unsubscribes from channels.", pushCommand(leave("channel"))],
+  unsubscribe: [-1, "Unsubscribes from channels.", pushCommand(unsubscribe("channel"))],
   psubscribe: [-2, "Subscribes to channel patterns.", subscribeCommand("pattern")],
-  punsubscribe: [-1, "Unsubscribes from channel patterns.", pushCommand(leave("pattern"))],
-  ssubscribe: [-2, "Subscribes to shard channels.", pushCommand(follow("shard"))],
-  sunsubscribe: [-1, "Unsubscribes from shard channels.", pushCommand(leave("shard"))],
+  punsubscribe: [-1, "Unsubscribes from channel patterns.", pushCommand(unsubscribe("pattern"))],
+  ssubscribe: [-2, "Subscribes to shard channels.", pushCommand(subscribe("shard"))],
+  sunsubscribe: [-1, "Unsubscribes from shard channels.", pushCommand(unsubscribe("shard"))],
   publish: [
     3,
     "Publishes a message to subscribers on all nodes.",
-    { ...sends, serve: publish(false) },
+    { ...publishFlags, serve: publish(false) },
   ],
-  spublish: [3, "Publishes a message to a shard channel.", { ...sends, serve: publish(true) }],
+  spublish: [
+    3,
+    "Publishes a message to a shard channel.",
+    { ...publishFlags, serve: publish(true) },
+  ],
   pubsub: [
     -2,
     "Reports subscriptions; on the cluster port, only those of this node.",

@@ -3,7 +3,7 @@
 
 import { emptyBytes, utf8 } from "../../../base/bytes.js";
 import { limits } from "../../../model/limits.js";
-import type { Described, SlotOf } from "../../../redis/commands/command.js";
+import type { CommandInfo, SlotOf } from "../../../redis/commands/command.js";
 import { isForUpstash } from "../../../redis/lua/shebang.js";
 import {
   type Args,
@@ -23,7 +23,7 @@ const none = emptyBytes;
 const get = utf8("GET");
 const [minus, newline] = [0x2d, 0x0a];
 /** The maximum number of keys in other slots that a script may read. */
-const borrowedMax = 4;
+const prefetchedMax = 4;
 export const noScript = "NOSCRIPT No matching script. Please use EVAL.";
 
 /** A request to run a script. */
@@ -50,7 +50,7 @@ export function scriptCallOf(client: Client, argv: Args): ScriptCall | undefined
   const [first, arg = none] = argv;
   const name = upper(first);
   const isHash = name.startsWith("EVALSHA");
-  const sha = isHash ? textOf(arg).toLowerCase() : scripts.keep(sourceIn(arg));
+  const sha = isHash ? textOf(arg).toLowerCase() : scripts.add(sourceIn(arg));
   const source = isHash ? scripts.get(sha) : arg;
   if (source === undefined) return undefined;
   const count = integerOf(argv[2]);
@@ -62,13 +62,13 @@ export function scriptCallOf(client: Client, argv: Args): ScriptCall | undefined
   return { source, sha, keys, args, isRead: name.endsWith("_RO") };
 }
 
-function keysElsewhere(keys: Args, slotOf: SlotOf): Args {
+function foreignKeys(keys: Args, slotOf: SlotOf): Args {
   const home = slotOf(keys[0] ?? none);
   return keys.filter((key) => slotOf(key) !== home);
 }
 
-function mayBorrow({ kind }: Client, source: Uint8Array, keys: Args): boolean {
-  return kind === "proxy" && keys.length <= borrowedMax && isForUpstash(source);
+function mayPrefetch({ kind }: Client, source: Uint8Array, keys: Args): boolean {
+  return kind === "proxy" && keys.length <= prefetchedMax && isForUpstash(source);
 }
 
 /** Whether a script call may have keys in several slots. */
@@ -78,7 +78,7 @@ export function mayUseSeveralSlots(client: Client, args: Args, slotOf: SlotOf): 
   const source = isHash ? client.services.scripts.get(textOf(arg).toLowerCase()) : arg;
   if (source === undefined) return false;
   const keys = args.slice(3, 3 + Number(textOf(count ?? none)));
-  return mayBorrow(client, source, keysElsewhere(keys, slotOf));
+  return mayPrefetch(client, source, foreignKeys(keys, slotOf));
 }
 
 function run(client: Client, argv: Args): MaybeAsync<Reply> {
@@ -86,14 +86,14 @@ function run(client: Client, argv: Args): MaybeAsync<Reply> {
   if (call === undefined) return errorReply(noScript);
   const { data } = client.services;
   const [key = none] = call.keys;
-  const others = keysElsewhere(call.keys, data.options.slots.slotsOf(client.namespace));
+  const others = foreignKeys(call.keys, data.options.slots.slotsOf(client.namespace));
   const { source, sha, keys, args, isRead } = call;
-  return andThen(others.length === 0 ? [] : borrow(client, source, others), (borrowed) => {
+  return andThen(others.length === 0 ? [] : prefetch(client, source, others), (borrowed) => {
     if (borrowed === undefined) throw unsupported(crossSlot);
     if (!Array.isArray(borrowed)) return borrowed;
     const work = { kind: "script", source, sha, keys, args, isRead, home: key, borrowed } as const;
-    const how = { work, isRead, keeps: cachesReads(client) };
-    return andThen(data.step(client, key, how), onlyReply);
+    const options = { work, isRead, isCached: cachesReads(client) };
+    return andThen(data.step(client, key, options), onlyReply);
   });
 }
 
@@ -102,12 +102,12 @@ function run(client: Client, argv: Args): MaybeAsync<Reply> {
  * and reads the previous window's key, which no longer changes. Returns undefined if that is not
  * allowed.
  */
-async function borrow(
+async function prefetch(
   client: Client,
   source: Uint8Array,
   keys: Args,
 ): Promise<{ key: Uint8Array; value: Uint8Array | undefined }[] | ErrorReply | undefined> {
-  if (!mayBorrow(client, source, keys)) return undefined;
+  if (!mayPrefetch(client, source, keys)) return undefined;
   const { data } = client.services;
   const borrowed: { key: Uint8Array; value: Uint8Array | undefined }[] = [];
   for (const key of keys) {
@@ -124,7 +124,7 @@ async function borrow(
 }
 
 /** Whether the command runs a script. */
-export function isScript({ group, keys }: Described): boolean {
+export function isScript({ group, keys }: CommandInfo): boolean {
   return group === "scripting" && keys !== undefined;
 }
 
@@ -140,7 +140,7 @@ async function script(client: Client, args: Args): Promise<Reply> {
       if (!["", "SYNC", "ASYNC"].includes(upper(rest[0])) || rest.length > 1) {
         return errorReply("ERR SCRIPT FLUSH only support SYNC|ASYNC option");
       }
-      await scripts.forgetEverywhere();
+      await scripts.flushCluster();
       return ok;
     // KILL
     default:

@@ -11,7 +11,7 @@ import { cursorAt } from "../../../service/key-scan.js";
 import { type Client, clientCommands } from "../client.js";
 import { errorOf } from "../data.js";
 import { redisPolicyOf } from "../database/eviction-setting.js";
-import { everyKeyOf } from "../keyspace.js";
+import { allKeysFilter } from "../keyspace.js";
 import { command } from "./command-info.js";
 
 const none = emptyBytes;
@@ -23,15 +23,15 @@ async function scan(client: Client, args: Args): Promise<Reply> {
   const page = await keyspace.scan(client, cursor, count, filter);
   const next = page instanceof CacheError ? 0 : page.cursor;
   if (client.kind === "cluster" && !cluster.continuesScan(client, cursor, next))
-    return outdated(client);
+    return slotsChanged(client);
   if (page instanceof CacheError) return errorOf(page);
   const { keys, kinds } = page;
-  const shown = kinds ? keys.flatMap((key, at) => [key, kinds[at] ?? "none"]) : keys;
-  return [String(page.cursor), shown];
+  const items = kinds ? keys.flatMap((key, at) => [key, kinds[at] ?? "none"]) : keys;
+  return [String(page.cursor), items];
 }
 
 /** Most cluster clients refresh their slot map only after a redirection or a lost connection. */
-function outdated(client: Client): Reply {
+function slotsChanged(client: Client): Reply {
   client.end();
   return errorReply(
     "CLUSTERDOWN this node's slots have changed; refresh the slot map and scan again",
@@ -39,17 +39,17 @@ function outdated(client: Client): Reply {
 }
 
 async function flush(client: Client, args: Args, all: readonly string[]): Promise<Reply> {
-  const how = upper(args[1]);
-  if (args.length > 2 || !["", "SYNC", "ASYNC"].includes(how)) return errorReply(syntaxError);
+  const mode = upper(args[1]);
+  if (args.length > 2 || !["", "SYNC", "ASYNC"].includes(mode)) return errorReply(syntaxError);
   for (const namespace of all) {
     if (client.services.databases.isUnused(namespace)) continue;
-    const done = await client.services.keyspace.invalidate(namespace, "everything");
-    if (done instanceof CacheError) return errorOf(done);
-    client.readYourWrites.recordAll(done.parts);
-    const failed = done.parts.find(({ error }) => error !== undefined)?.error;
+    const receipt = await client.services.keyspace.invalidate(namespace, "everything");
+    if (receipt instanceof CacheError) return errorOf(receipt);
+    client.readYourWrites.recordAll(receipt.parts);
+    const failed = receipt.parts.find(({ error }) => error !== undefined)?.error;
     if (failed !== undefined) return errorOf(failed);
   }
-  await client.services.keyspace.freed(all);
+  await client.services.keyspace.awaitFreed(all);
   // Invalidate local tracking clients before the reply becomes visible.
   await client.services.tracking.caughtUp();
   return ok;
@@ -87,10 +87,10 @@ export const serverCommands = clientCommands("server", {
     "Lists all keys that match a pattern.",
     {
       serve: async (client, [, pattern = none]) => {
-        const filter = { ...everyKeyOf, pattern, prefix: literalPrefix(pattern) };
+        const filter = { ...allKeysFilter, pattern, prefix: literalPrefix(pattern) };
         const keys = await client.services.keyspace.all(client, filter);
         if (client.kind === "cluster" && !client.services.cluster.continuesScan(client, 0, 0))
-          return outdated(client);
+          return slotsChanged(client);
         return keys instanceof CacheError ? errorOf(keys) : keys;
       },
     },
@@ -113,7 +113,7 @@ export const serverCommands = clientCommands("server", {
         const { keyspace } = client.services;
         for (const cursor of [cursorAt(Math.random()), 0]) {
           // Keys are spread unevenly, so most cursors may lead to the same first key.
-          const page = await keyspace.scan(client, cursor, 16, everyKeyOf);
+          const page = await keyspace.scan(client, cursor, 16, allKeysFilter);
           if (page instanceof CacheError) return errorOf(page);
           const key = page.keys[Math.floor(Math.random() * page.keys.length)];
           if (key !== undefined) return key;
@@ -154,12 +154,12 @@ export const serverCommands = clientCommands("server", {
           sections.includes("keyspace") ? keyspace.exactSizes() : keyspace.sizes();
         const items = client.kind === "cluster" ? undefined : await sizes();
         // Job queues and tag-aware caches check the policy of their database.
-        const own = {
+        const overrides = {
           maxmemory_policy: redisPolicyOf(databases.configOf(client.namespace)),
           connected_slaves: `${client.services.cluster.fewestBackups()}`,
         };
-        const isShown = (namespace: string): boolean => client.may("see", namespace);
-        return { kind: "text", text: info.text(sections, items, own, isShown) };
+        const isVisible = (namespace: string): boolean => client.may("see", namespace);
+        return { kind: "text", text: info.text(sections, items, overrides, isVisible) };
       },
     },
   ],

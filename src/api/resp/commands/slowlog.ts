@@ -7,7 +7,7 @@ import { type Client, clientCommands } from "../client.js";
 
 /** The default number of entries returned by SLOWLOG GET. */
 const defaultCount = 10;
-const noCount = "ERR count should be greater than or equal to -1";
+const invalidCount = "ERR count should be greater than or equal to -1";
 
 function slowlog(client: Client, args: Args): Reply {
   const { stats } = client.services;
@@ -21,8 +21,8 @@ function slowlog(client: Client, args: Args): Reply {
   // Entries show keys and values.
   const entries = stats.slow.filter(({ namespace }) => client.may("read", namespace));
   if (action === "LEN") return entries.length;
-  const count = args[2] === undefined ? defaultCount : Number(bigintOf(args[2], noCount));
-  if (count < -1) return errorReply(noCount);
+  const count = args[2] === undefined ? defaultCount : Number(bigintOf(args[2], invalidCount));
+  if (count < -1) return errorReply(invalidCount);
   return entries
     .slice(0, count < 0 ? undefined : count)
     .map(({ id, time, us, args: retained, address, name }) => [

@@ -3,7 +3,7 @@
 import { tagsProblem } from "../../../model/argument-check.js";
 import { CacheError } from "../../../model/cache-error.js";
 import { limits } from "../../../model/limits.js";
-import { demand } from "../../../redis/commands/command.js";
+import { throwIfProblem } from "../../../redis/commands/command.js";
 import { type Args, syntaxError, upper } from "../../../redis/types/args.js";
 import { errorReply, ok, type Reply } from "../../../resp/reply.js";
 import { type Client, clientCommands } from "../client.js";
@@ -15,10 +15,10 @@ function tagsIn(args: Args): string[] {
 
 async function invalidate(client: Client, args: Args): Promise<Reply> {
   if (upper(args[1]) !== "TAG" || args.length < 3) return errorReply(syntaxError);
-  const done = await client.services.keyspace.invalidate(client.namespace, tagsIn(args));
-  if (done instanceof CacheError) return errorOf(done);
-  client.readYourWrites.recordAll(done.parts);
-  const failed = done.parts.find(({ error }) => error !== undefined)?.error;
+  const receipt = await client.services.keyspace.invalidate(client.namespace, tagsIn(args));
+  if (receipt instanceof CacheError) return errorOf(receipt);
+  client.readYourWrites.recordAll(receipt.parts);
+  const failed = receipt.parts.find(({ error }) => error !== undefined)?.error;
   return failed === undefined ? ok : errorOf(failed);
 }
 
@@ -29,7 +29,7 @@ export const tagCommands = clientCommands("tags", {
     {
       writes: true,
       serve: invalidate,
-      precheck: (args) => demand(tagsProblem(tagsIn(args), limits.invalidateTargetsMax)),
+      precheck: (args) => throwIfProblem(tagsProblem(tagsIn(args), limits.invalidateTargetsMax)),
     },
   ],
 });

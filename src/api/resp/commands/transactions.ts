@@ -45,15 +45,15 @@ async function watch(client: Client, [, ...keys]: Args): Promise<Reply> {
   const slotOf = services.data.options.slots.slotsOf(namespace);
   for (const key of keys) {
     const slot = slotOf(key);
-    const together = added.get(slot) ?? new Map<string, Uint8Array>();
-    if (!watchedKeys.has(textOf(key))) added.set(slot, together.set(textOf(key), key.slice()));
+    const group = added.get(slot) ?? new Map<string, Uint8Array>();
+    if (!watchedKeys.has(textOf(key))) added.set(slot, group.set(textOf(key), key.slice()));
   }
   // A rejected WATCH watches none of its keys.
   const marked: WatchedKey[] = [];
-  for (const together of added.values()) {
-    const fresh = [...together.values()];
-    const work = { kind: "marks", keys: fresh } as const;
-    const response = await services.data.step(client, fresh[0] ?? emptyBytes, {
+  for (const group of added.values()) {
+    const slotKeys = [...group.values()];
+    const work = { kind: "marks", keys: slotKeys } as const;
+    const response = await services.data.step(client, slotKeys[0] ?? emptyBytes, {
       work,
       isRead: true,
     });
@@ -61,7 +61,7 @@ async function watch(client: Client, [, ...keys]: Args): Promise<Reply> {
       recordFailedWatch(client, keys, response.text);
       return response;
     }
-    for (const [at, key] of fresh.entries()) {
+    for (const [at, key] of slotKeys.entries()) {
       marked.push({ key, namespace, mark: encodedText(response.replies[at] ?? null) });
     }
   }

@@ -11,15 +11,15 @@ const versionNeeded = 3;
 const timerMsMax = 2 ** 31 - 1;
 
 async function wait(client: Client, [, count, timeout]: Args): Promise<Reply> {
-  return Math.max(0, await replicas(client, integerOf(count), timeout));
+  return Math.max(0, await awaitReplicas(client, integerOf(count), timeout));
 }
 
 /** Only with `journal=synced` does an acknowledgement mean that a write is on disk. */
 async function waitForDisks(client: Client, [, local, count, timeout]: Args): Promise<Reply> {
   const [isLocal, wanted] = [integerOf(local) > 0, integerOf(count)];
-  if (client.services.data.options.facts.of(client.namespace).isSynced) {
-    const found = await replicas(client, wanted, timeout);
-    return found < 0 ? [0, 0] : [1, found];
+  if (client.services.data.options.meta.of(client.namespace).isSynced) {
+    const acked = await awaitReplicas(client, wanted, timeout);
+    return acked < 0 ? [0, 0] : [1, acked];
   }
   if (!isLocal && integerOf(timeout) >= 0) return [0, 0];
   const rule = "WAITAOF cannot be used when numlocal is set but appendonly is disabled";
@@ -28,7 +28,7 @@ async function waitForDisks(client: Client, [, local, count, timeout]: Args): Pr
   );
 }
 
-async function replicas(
+async function awaitReplicas(
   client: Client,
   wanted: number,
   timeout: Uint8Array | undefined,
@@ -41,14 +41,14 @@ async function replicas(
   if (present < versionNeeded) throw needsVersion("WAIT", { needed: versionNeeded, present });
   // A transaction waits for the current in-sync replicas, but not for additional ones.
   const mayWait = !client.isExecuting;
-  const ending = client.waits.begin(mayWait ? Math.min(ms, timerMsMax) : limits.defaultDeadlineMs);
+  const waiter = client.waits.begin(mayWait ? Math.min(ms, timerMsMax) : limits.defaultDeadlineMs);
   try {
-    return await client.written.copies(data, {
+    return await client.written.countReplicas(data, {
       wanted: mayWait ? wanted : 0,
-      signal: ending.signal,
+      signal: waiter.signal,
     });
   } finally {
-    ending.done();
+    waiter.done();
   }
 }
 

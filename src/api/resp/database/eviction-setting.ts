@@ -19,7 +19,7 @@ export function redisPolicyOf({ eviction }: NamespaceConfig): string {
 }
 
 /** Resolves a CONFIG SET value to the namespace's eviction policy, or to an error message. */
-export function chosenPolicy(
+export function resolvePolicy(
   value: string,
   name: string,
   config: NamespaceConfig,

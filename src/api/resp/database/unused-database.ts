@@ -16,7 +16,7 @@ const pollMs = 50;
 
 export type UnusedDatabaseParts = {
   readonly self: NodeId;
-  readonly engine: Pick<CacheEngine, "readNothing">;
+  readonly engine: Pick<CacheEngine, "evaluateEmpty">;
   readonly map: () => ShardMap;
 };
 
@@ -39,7 +39,7 @@ export function readUnusedDatabase(
     respond({ ok: true, reply: replyToRead(new ReadResult(), false, context) });
     return;
   }
-  const evaluation = engine.readNothing(request);
+  const evaluation = engine.evaluateEmpty(request);
   if (evaluation.kind !== "answer") {
     const { code, message } =
       evaluation.kind === "refuse"

@@ -3,7 +3,7 @@
 
 import { concatBytes } from "../../../base/bytes.js";
 import type { RemovalCause, RemovalListener } from "../../../model/shard-store.js";
-import { announces, type KeyEvent } from "../../../redis/key-events.js";
+import { isEventEnabled, type KeyEvent } from "../../../redis/key-events.js";
 import { bytesOf, textOf } from "../../../redis/types/args.js";
 import type { OneSlots } from "../../../service/one-slots.js";
 import type { Databases } from "../databases.js";
@@ -59,7 +59,7 @@ export class Notifications implements RemovalListener {
     // These changes only copy keys. The importer forwards the source server's events instead.
     if (phase === "following") return;
     const database = databases.numberOf(namespace);
-    if (database === undefined || !announces(letters, letter)) return;
+    if (database === undefined || !isEventEnabled(letters, letter)) return;
     const add = (channel: Uint8Array, message: Uint8Array): void =>
       this.#add({ namespace, channel, message, isSharded: false });
     if (letters.includes("K")) {

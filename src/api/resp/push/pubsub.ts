@@ -26,16 +26,16 @@ const nameBytes = 200;
 
 export type Subscriber = {
   readonly kind: "cluster" | "proxy";
-  readonly followed: Followed;
+  readonly subscribed: Followed;
   readonly caller: { readonly name: string | undefined } | undefined;
   /** The size of the subscribed names, including overhead. */
-  followedBytes: number;
+  subscribedBytes: number;
   push(message: Reply): void;
   may(action: "read", namespace: string): boolean;
   isVisibleTo(viewer: Viewer): boolean;
 };
 
-export function nothingFollowed(): Followed {
+export function noSubscriptions(): Followed {
   return { channel: new Set(), pattern: new Set(), shard: new Set() };
 }
 
@@ -67,27 +67,27 @@ export class PubSub {
     });
   }
 
-  follow(subscriber: Subscriber, kind: ChannelKind, name: string): void {
-    const names = subscriber.followed[kind];
-    if (!names.has(name)) subscriber.followedBytes += nameBytes + name.length;
+  subscribe(subscriber: Subscriber, kind: ChannelKind, name: string): void {
+    const names = subscriber.subscribed[kind];
+    if (!names.has(name)) subscriber.subscribedBytes += nameBytes + name.length;
     names.add(name);
     const subscribers = this.#subscribers[kind].get(name) ?? new Set();
     this.#subscribers[kind].set(name, subscribers.add(subscriber));
     this.remote.changed(kind, name);
   }
 
-  leave(subscriber: Subscriber, kind: ChannelKind, name: string): void {
-    const wasSubscribed = subscriber.followed[kind].delete(name);
-    if (wasSubscribed) subscriber.followedBytes -= nameBytes + name.length;
+  unsubscribe(subscriber: Subscriber, kind: ChannelKind, name: string): void {
+    const wasSubscribed = subscriber.subscribed[kind].delete(name);
+    if (wasSubscribed) subscriber.subscribedBytes -= nameBytes + name.length;
     const subscribers = this.#subscribers[kind].get(name);
     subscribers?.delete(subscriber);
     if (subscribers?.size === 0) this.#subscribers[kind].delete(name);
     if (wasSubscribed) this.remote.changed(kind, name);
   }
 
-  leaveAll(subscriber: Subscriber): void {
+  unsubscribeAll(subscriber: Subscriber): void {
     for (const kind of channelKinds) {
-      for (const name of [...subscriber.followed[kind]]) this.leave(subscriber, kind, name);
+      for (const name of [...subscriber.subscribed[kind]]) this.unsubscribe(subscriber, kind, name);
     }
   }
 

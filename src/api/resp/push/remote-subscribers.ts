@@ -13,7 +13,7 @@ import {
   type ValueOf,
   word,
 } from "../../../base/shape.js";
-import { type Instant, isSameBeat, longAgo } from "../../../base/time.js";
+import { type Instant, isSameInterval, longAgo } from "../../../base/time.js";
 import { matchesGlob } from "../../../model/glob.js";
 import type { NodeId } from "../../../model/ids.js";
 import type { ShardMap } from "../../../model/shard-map.js";
@@ -150,7 +150,7 @@ export class RemoteSubscribers {
 
   /** Detects restarted peers and lost updates. */
   tick(now: Instant): void {
-    if (isSameBeat(this.#checkedAt, now, checkMs)) return;
+    if (isSameInterval(this.#checkedAt, now, checkMs)) return;
     this.#checkedAt = now;
     this.#send();
   }

@@ -31,7 +31,7 @@ export type Tracker = {
   /** Whether the client caches what its current command reads. */
   cachesReads: boolean;
   /** Sends the client an invalidation; null means all keys. */
-  forget(keys: readonly Uint8Array[] | null): void;
+  invalidate(keys: readonly Uint8Array[] | null): void;
 };
 
 /** The state of a key that a client has read. */
@@ -64,7 +64,7 @@ export class Tracking {
   readonly #slots: OneSlots;
   readonly #feed: TrackingFeed;
   readonly #trackers = new Set<Tracker>();
-  readonly #beginning = new Set<Tracker>();
+  readonly #starting = new Set<Tracker>();
   /** The readers of each key, by namespace and key. */
   readonly #readers = new Map<string, Map<Tracker, TrackedRead>>();
   /** Keys by expiry bucket. */
@@ -93,8 +93,8 @@ export class Tracking {
   counts(): { clients: number; keys: number; items: number; prefixes: number } {
     let items = 0;
     for (const readers of this.#readers.values()) items += readers.size;
-    const followed = [...this.#trackers].filter(({ mode }) => mode === "bcast");
-    const prefixes = new Set(followed.flatMap((one) => (one.prefixes[0] ? one.prefixes : [""])));
+    const bcast = [...this.#trackers].filter(({ mode }) => mode === "bcast");
+    const prefixes = new Set(bcast.flatMap((one) => (one.prefixes[0] ? one.prefixes : [""])));
     const { size: keys } = this.#readers;
     return { clients: this.#trackers.size, keys, items, prefixes: prefixes.size };
   }
@@ -117,20 +117,20 @@ export class Tracking {
   /** Enables tracking. Once it resolves, the client is notified of all later changes only. */
   async begin(tracker: Tracker): Promise<void> {
     this.#feed.start();
-    this.#beginning.add(tracker);
+    this.#starting.add(tracker);
     await this.#feed.caughtUp();
-    if (!this.#beginning.delete(tracker)) return;
+    if (!this.#starting.delete(tracker)) return;
     this.#trackers.add(tracker);
     this.#timer ??= setInterval(() => this.#expire(), bucketMs).unref();
   }
 
   end(tracker: Tracker): void {
-    if (!this.#beginning.delete(tracker) && !this.#trackers.delete(tracker)) return;
+    if (!this.#starting.delete(tracker) && !this.#trackers.delete(tracker)) return;
     for (const [name, readers] of this.#readers) {
       readers.delete(tracker);
       if (readers.size === 0) this.#readers.delete(name);
     }
-    if (this.#trackers.size + this.#beginning.size > 0) return;
+    if (this.#trackers.size + this.#starting.size > 0) return;
     this.#feed.stop();
     clearInterval(this.#timer);
     this.#timer = undefined;
@@ -142,7 +142,7 @@ export class Tracking {
    * for the client, without a response if the operation failed.
    * @param read the operation's declared keys; undefined if the client does not cache the result
    */
-  sends(
+  beginRequest(
     tracker: Tracker,
     namespace: string,
     read: readonly Uint8Array[] | undefined,
@@ -150,16 +150,16 @@ export class Tracking {
     const changesBefore = this.#changes;
     const names = (read ?? []).map((key) => trackedName(namespace, textOf(key)));
     if (tracker.mode !== "bcast") for (const name of names) this.#record(tracker, name);
-    const ended = knowsOwnChanges(tracker) ? tracker.own.begin() : undefined;
+    const ended = filtersOwnWrites(tracker) ? tracker.own.begin() : undefined;
     return (response) => {
-      const keeps = new Set(names);
+      const unread = new Set(names);
       for (const one of response?.seen ?? []) {
         const name = trackedName(namespace, textOf(one.key));
         // ⚑ tracking-follows-execution
         const isRead = one.isRead && read !== undefined;
         if (isRead) {
           // Keys whose names a script computed were not tracked in advance.
-          const mayBeMissed = !keeps.delete(name) && tracker.mode !== "bcast";
+          const mayBeMissed = !unread.delete(name) && tracker.mode !== "bcast";
           if (mayBeMissed) this.#record(tracker, name);
           // `notifyOwnChanges` would notify the client before it has cached the reply.
           const isOverwritten = response?.isChanged && one.version === 0 && !tracker.isNoLoop;
@@ -168,15 +168,15 @@ export class Tracking {
         }
         // Clients that track prefixes are notified of changes, but not of expiry. A client that is
         // not notified of its own writes may cache the values that it has written.
-        const isHeld = tracker.mode === "bcast" && (isRead || tracker.isNoLoop);
-        if (isHeld && one.ttlMs >= 0) this.#record(tracker, name, 0 as Sequence);
+        const isCached = tracker.mode === "bcast" && (isRead || tracker.isNoLoop);
+        if (isCached && one.ttlMs >= 0) this.#record(tracker, name, 0 as Sequence);
         this.#expireLater(tracker, name, one.ttlMs);
       }
       // Keys that were not actually read need no invalidation, unless the client cached them
       // earlier.
-      for (const name of keeps) {
-        const reading = this.#readers.get(name)?.get(tracker);
-        if (reading?.version === undefined) this.#removeReader(tracker, name);
+      for (const name of unread) {
+        const entry = this.#readers.get(name)?.get(tracker);
+        if (entry?.version === undefined) this.#removeReader(tracker, name);
       }
       ended?.(response?.isChanged === true ? response.record : undefined);
     };
@@ -198,7 +198,7 @@ export class Tracking {
         const name = trackedName(namespace, textOf(key));
         if (this.#readers.get(name)?.get(tracker)?.version === undefined) continue;
         this.#removeReader(tracker, name);
-        if (tracker.mode !== "bcast") tracker.forget([key]);
+        if (tracker.mode !== "bcast") tracker.invalidate([key]);
       }
     }
   }
@@ -210,28 +210,28 @@ export class Tracking {
     seen: SeenKey,
     record: ShardRecord | undefined,
   ): void {
-    const reading = this.#readers.get(name)?.get(tracker);
+    const entry = this.#readers.get(name)?.get(tracker);
     const version = (seen.isNew ? (record?.sequence ?? 0) : seen.version) as Sequence;
-    const isKnown =
-      tracker.mode === "bcast" || (reading?.changedAt ?? Number.POSITIVE_INFINITY) <= version;
+    const isCurrent =
+      tracker.mode === "bcast" || (entry?.changedAt ?? Number.POSITIVE_INFINITY) <= version;
     // Later changes of this key would be missed, or one has already arrived.
     const slot = this.#slots.slotsOf(itemNameOf(name).namespace)(seen.key);
-    if (record === undefined || !isKnown || !this.#feed.covers(slot)) {
+    if (record === undefined || !isCurrent || !this.#feed.covers(slot)) {
       this.#removeReader(tracker, name);
-      tracker.forget([seen.key]);
-    } else if (reading !== undefined && tracker.mode === "bcast") reading.version = version;
+      tracker.invalidate([seen.key]);
+    } else if (entry !== undefined && tracker.mode === "bcast") entry.version = version;
     // The client may still cache another field from an earlier read.
-    else if (reading !== undefined) reading.version ??= version;
+    else if (entry !== undefined) entry.version ??= version;
   }
 
   /** A client that caches the key is notified when it expires. */
   #expireLater(tracker: Tracker, name: string, ttlMs: number): void {
-    const reading = this.#readers.get(name)?.get(tracker);
-    if (reading === undefined) return;
-    reading.due = ttlMs < 0 ? undefined : Math.ceil((performance.now() + ttlMs) / bucketMs);
-    if (reading.due === undefined) return;
-    const due = this.#expiring.get(reading.due) ?? new Set();
-    this.#expiring.set(reading.due, due.add(name));
+    const entry = this.#readers.get(name)?.get(tracker);
+    if (entry === undefined) return;
+    entry.due = ttlMs < 0 ? undefined : Math.ceil((performance.now() + ttlMs) / bucketMs);
+    if (entry.due === undefined) return;
+    const due = this.#expiring.get(entry.due) ?? new Set();
+    this.#expiring.set(entry.due, due.add(name));
   }
 
   #removeReader(tracker: Tracker, name: string): void {
@@ -293,27 +293,27 @@ export class Tracking {
     name: string,
     changedAt: number = Number.POSITIVE_INFINITY,
   ): void {
-    const reading = this.#readers.get(name)?.get(tracker);
-    if (reading === undefined) return;
-    if (reading.version === undefined) {
-      reading.changedAt = Math.max(reading.changedAt, changedAt);
+    const entry = this.#readers.get(name)?.get(tracker);
+    if (entry === undefined) return;
+    if (entry.version === undefined) {
+      entry.changedAt = Math.max(entry.changedAt, changedAt);
       return;
     }
-    if (reading.version >= changedAt) return;
+    if (entry.version >= changedAt) return;
     this.#removeReader(tracker, name);
     // Clients that track prefixes are notified separately.
     if (tracker.mode === "bcast" && changedAt !== Number.POSITIVE_INFINITY) return;
     const { namespace, key } = itemNameOf(name);
-    if (tracker.follows(namespace)) tracker.forget([bytesOf(key)]);
+    if (tracker.follows(namespace)) tracker.invalidate([bytesOf(key)]);
   }
 
   /** Invalidates all keys for all clients, as Redis does after FLUSHDB. */
   #invalidateAll(namespace: string): void {
     const notified = new Set([...this.#trackers].filter((tracker) => tracker.follows(namespace)));
     for (const [name, readers] of this.#readers) {
-      for (const [tracker, reading] of readers) {
+      for (const [tracker, entry] of readers) {
         if (!notified.has(tracker)) continue;
-        if (reading.version === undefined) reading.changedAt = Number.POSITIVE_INFINITY;
+        if (entry.version === undefined) entry.changedAt = Number.POSITIVE_INFINITY;
         else readers.delete(tracker);
       }
       if (readers.size === 0) this.#readers.delete(name);
@@ -341,7 +341,7 @@ export class Tracking {
       queueMicrotask(() => {
         const recipients = [...this.#clearing];
         this.#clearing.clear();
-        for (const one of recipients) one.forget(null);
+        for (const one of recipients) one.invalidate(null);
       });
     }
     this.#clearing.add(tracker);
@@ -349,12 +349,12 @@ export class Tracking {
 
   #expire(): void {
     const now = Math.floor(performance.now() / bucketMs);
-    for (const [step, due] of this.#expiring) {
-      if (step > now) continue;
-      this.#expiring.delete(step);
+    for (const [bucket, due] of this.#expiring) {
+      if (bucket > now) continue;
+      this.#expiring.delete(bucket);
       for (const name of due) {
-        for (const [tracker, reading] of [...(this.#readers.get(name) ?? [])]) {
-          if (reading.due === step) this.#notifyReader(tracker, name);
+        for (const [tracker, entry] of [...(this.#readers.get(name) ?? [])]) {
+          if (entry.due === bucket) this.#notifyReader(tracker, name);
         }
       }
     }
@@ -383,13 +383,13 @@ type ChangedKey = {
 
 /** Notifies a client of changed keys: one message for each prefix that it tracks. */
 function notifyPrefixes(
-  { prefixes, forget }: Tracker,
+  { prefixes, invalidate }: Tracker,
   keys: readonly Pick<ChangedKey, "name" | "key">[],
 ): void {
   for (const prefix of prefixes.length === 0 ? [""] : prefixes) {
-    const fits = new Map(keys.map(({ name, key }) => [name, key]));
-    for (const name of fits.keys()) if (!name.startsWith(prefix)) fits.delete(name);
-    if (fits.size > 0) forget([...fits.values()]);
+    const matches = new Map(keys.map(({ name, key }) => [name, key]));
+    for (const name of matches.keys()) if (!name.startsWith(prefix)) matches.delete(name);
+    if (matches.size > 0) invalidate([...matches.values()]);
   }
 }
 
@@ -416,7 +416,7 @@ function notifyTracker(tracker: Tracker, all: readonly ChangedKey[]): void {
  * Whether to suppress invalidations for a client's own writes: it opted out, or it tracks prefixes
  * and already receives them with the reply.
  */
-export function knowsOwnChanges({ isNoLoop, mode }: Tracker): boolean {
+export function filtersOwnWrites({ isNoLoop, mode }: Tracker): boolean {
   return isNoLoop || mode === "bcast";
 }
 

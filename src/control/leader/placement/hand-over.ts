@@ -49,7 +49,7 @@ type PlannedActions = {
 };
 
 /** The inputs for deciding whether to hand a shard over, and to which node. */
-type Beginning = {
+type HandOverInput = {
   readonly primary: RosterEntry;
   readonly load: Map<NodeId, number>;
   /** How many shards each node is handing over. */
@@ -112,7 +112,7 @@ export class HandOvers {
         this.#begin(shard, facts, cluster, actions);
       }
     }
-    this.#forgetEnded(cluster);
+    this.#pruneEnded(cluster);
     this.#handingOver = new Set(
       cluster.roster.all
         .filter(({ member }) => cluster.roster.isLeaving(member))
@@ -142,9 +142,9 @@ export class HandOvers {
     const released = releaseOf(shard, id, primary);
     const inSync = hasMember(shard.inSync, to);
     const ready = inSync && roster.isLive(to);
-    const timeouts = ready ? handOverTimeoutMs : state.settings.leaseMs;
+    const timeoutMs = ready ? handOverTimeoutMs : state.settings.leaseMs;
     // ⚑ hand-over-ends
-    const cannotSucceed = !inSync || time.hasPassed(after(since, timeouts));
+    const cannotSucceed = !inSync || time.hasPassed(after(since, timeoutMs));
     // Shards that pause for a merge continue together; see merging.ts.
     const isMerged = sameMember(to, shard.primary) && mergeOf(state.inProgress) !== undefined;
     if (ready && released !== undefined && !isMerged) {
@@ -170,7 +170,7 @@ export class HandOvers {
 
   #begin(
     shard: Shard,
-    { primary, load, releasing, led, move, split, home }: Beginning,
+    { primary, load, releasing, led, move, split, home }: HandOverInput,
     cluster: LeaderView,
     actions: PlannedActions,
   ): void {
@@ -183,8 +183,8 @@ export class HandOvers {
     const isLeaving = primary.heartbeat?.leaving === true;
     if (inProgress >= (isLeaving ? groupOf(led.get(from) ?? 0) : limits.handOversPerNodeMax))
       return;
-    const isAbsent = home !== undefined && move === undefined && primary.record.region !== home;
-    const failsBack = isAbsent && !isDraining ? targetOf(shard, cluster, load, home) : undefined;
+    const isRemote = home !== undefined && move === undefined && primary.record.region !== home;
+    const failsBack = isRemote && !isDraining ? targetOf(shard, cluster, load, home) : undefined;
     const target =
       successor ?? failsBack ?? (isDraining ? targetOf(shard, cluster, load) : undefined);
     if (target !== undefined) {
@@ -210,7 +210,7 @@ export class HandOvers {
     actions.begin.set(reason, items);
   }
 
-  #forgetEnded({ state, time }: LeaderView): void {
+  #pruneEnded({ state, time }: LeaderView): void {
     for (const id of this.#firstSeen.keys()) {
       if (state.operations.get(id)?.phase === "releasing") continue;
       this.#firstSeen.delete(id);

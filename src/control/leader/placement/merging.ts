@@ -52,13 +52,14 @@ export class Merging {
     if (this.#attempt?.id !== id) this.#attempt = { id, moves: 0, movedAt: time.now };
     const attempt = this.#attempt;
     const pausing = shards.filter((shard) => pauseOf(state.inProgress, shard) !== undefined);
-    const isFit = (member: Member) => roster.active.some((one) => sameMember(one.member, member));
-    const isEligible = shards.every(({ inSync }) => inSync.every(isFit));
+    const isActive = (member: Member) =>
+      roster.active.some((one) => sameMember(one.member, member));
+    const isEligible = shards.every(({ inSync }) => inSync.every(isActive));
     const blocker = mergeBlocker(state, merge) ?? (isEligible ? undefined : "a node is not ready");
     if (pausing.length > 0) {
       attempt.pausedAt = time.now;
-      const isWhole = blocker === undefined && pausing.length === shards.length;
-      return isWhole ? mergeOfReleased(shards, cluster) : abortOf(pausing, blocker, cluster);
+      const areAllPaused = blocker === undefined && pausing.length === shards.length;
+      return areAllPaused ? mergeOfReleased(shards, cluster) : abortOf(pausing, blocker, cluster);
     }
     const moves = movesByShard(state.inProgress);
     if (shards.some((shard) => moves.has(shard.id))) {
@@ -128,8 +129,8 @@ function nextMove([shard, other]: readonly Shard[], { state }: LeaderView): read
   const regionOf = ({ node }: Member) => state.nodes.get(node)?.region;
   const to = shard.inSync.find((member) => !hasMember(other.inSync, member));
   if (to === undefined) {
-    const isLed = sameMember(shard.primary, other.primary);
-    return isLed ? [] : [{ shard: other.id, from: other.primary, to: shard.primary }];
+    const isColocated = sameMember(shard.primary, other.primary);
+    return isColocated ? [] : [{ shard: other.id, from: other.primary, to: shard.primary }];
   }
   const spare = other.inSync.filter((member) => !hasMember(shard.inSync, member));
   const from = spare.find((member) => regionOf(member) === regionOf(to)) ?? spare[0];

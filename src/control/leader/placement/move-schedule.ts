@@ -26,17 +26,17 @@ const topic = "joins of moves";
 /** Schedules moves for one leader term. */
 export class MoveSchedule {
   /** When each move's target became unavailable, by operation. */
-  readonly #awaySince = new Map<number, Instant>();
+  readonly #downSince = new Map<number, Instant>();
   readonly #pace = new MovePace();
 
   plan(cluster: LeaderView, proposals: ProposalTracker): void {
     const { inProgress } = cluster.state;
     const moves = movesByShard(inProgress);
-    for (const id of this.#awaySince.keys()) if (!inProgress.has(id)) this.#awaySince.delete(id);
+    for (const id of this.#downSince.keys()) if (!inProgress.has(id)) this.#downSince.delete(id);
     const all = [...moves.values()];
-    const room = this.#pace.capacity(all, cluster);
+    const quota = this.#pace.capacity(all, cluster);
     if (all.length > 0) {
-      joinTargets(all, room, cluster, proposals);
+      joinTargets(all, quota, cluster, proposals);
       this.#cancelUnreachable(all, cluster, proposals);
     }
     for (const operation of inProgress.values()) {
@@ -52,11 +52,11 @@ export class MoveSchedule {
   ): void {
     for (const { id, shard, to } of moves) {
       if (roster.isLive(to)) {
-        this.#awaySince.delete(id);
+        this.#downSince.delete(id);
         continue;
       }
-      const since = this.#awaySince.get(id) ?? time.now;
-      this.#awaySince.set(id, since);
+      const since = this.#downSince.get(id) ?? time.now;
+      this.#downSince.set(id, since);
       const timeout = state.settings.leaseMs + state.settings.restoreAfterMs;
       // ⚑ dead-target-given-up
       if (!time.hasPassed(after(since, timeout)) || proposals.isShardBusy(shard)) continue;
@@ -68,11 +68,11 @@ export class MoveSchedule {
 
 /**
  * Lets the targets of queued moves join, within the limits of their nodes and primaries. At most
- * `room` of them belong to a rebalance or drain.
+ * `quota` of them belong to a rebalance or drain.
  */
 function joinTargets(
   moves: readonly MoveRecord[],
-  room: number,
+  quota: number,
   cluster: LeaderView,
   proposals: ProposalTracker,
 ): void {
@@ -82,14 +82,14 @@ function joinTargets(
   const queued = byPriority(
     moves.filter(
       ({ phase, what, parent }) =>
-        phase === "queued" && what === "copy" && (room > 0 || parent === 0),
+        phase === "queued" && what === "copy" && (quota > 0 || parent === 0),
     ),
     cluster,
   );
   if (queued.length === 0) return;
   const busy = transfersOf(state.shards, moves, slow);
   const items: ChangeCopies["items"][number][] = [];
-  let left = room;
+  let left = quota;
   for (const { shard: id, to, parent } of queued) {
     const shard = state.shards[id];
     if (shard?.primary === undefined || shard.pendingOp !== undefined) continue;
@@ -97,7 +97,7 @@ function joinTargets(
       continue;
     if (!roster.isLive(to)) continue;
     const ends = [to.node, shard.primary.node];
-    if (!ends.every((node) => busy.hasRoom(node, parent === 0))) continue;
+    if (!ends.every((node) => busy.hasCapacity(node, parent === 0))) continue;
     if (parent !== 0 && left-- <= 0) continue;
     for (const node of ends) busy.add(node, true);
     items.push({ expect: expectationOf(shard), join: [to], drop: [] });
@@ -146,7 +146,7 @@ class Transfers {
   }
 
   /** @param isManual whether an operator is waiting for the new move */
-  hasRoom(node: NodeId, isManual: boolean): boolean {
+  hasCapacity(node: NodeId, isManual: boolean): boolean {
     const all = this.#all.get(node) ?? 0;
     if (!isManual) return all < limits.transfersPerNodeMax;
     const fills = this.#fills.get(node) ?? 0;

@@ -46,7 +46,7 @@ export function placeShards(input: PlacementInput): readonly (readonly NodeId[])
       if (replica === 0) primaries.add(node);
     }
   }
-  for (const id of ids) reconsider(id, owners[id] ?? [], topology, loads);
+  for (const id of ids) rebalanceBackups(id, owners[id] ?? [], topology, loads);
   return owners;
 }
 
@@ -54,7 +54,12 @@ export function placeShards(input: PlacementInput): readonly (readonly NodeId[])
  * Moves backups of a shard from overloaded nodes to nodes with spare capacity. The last shards of a
  * plan may find capacity only on nodes that have a replica already; earlier shards can use it.
  */
-function reconsider(shard: number, owners: NodeId[], topology: NodeTopology, loads: Loads): void {
+function rebalanceBackups(
+  shard: number,
+  owners: NodeId[],
+  topology: NodeTopology,
+  loads: Loads,
+): void {
   for (let replica = 1; replica < owners.length; replica++) {
     const node = owners[replica];
     if (node === undefined || !loads.canSpare(node)) continue;

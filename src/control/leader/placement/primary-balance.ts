@@ -41,11 +41,11 @@ export class PrimaryBalance {
 
   /** Records when nodes restart or are unfenced. */
   applied(before: ControlState, state: ControlState, now: Instant): void {
-    for (const { id, incarnation, state: standing } of state.nodes.values()) {
+    for (const { id, incarnation, state: status } of state.nodes.values()) {
       const was = before.nodes.get(id);
       if (was === undefined) continue;
-      const isBack = was.state === "FENCED" && standing !== "FENCED";
-      if (!isBack && was.incarnation === incarnation) continue;
+      const isUnfenced = was.state === "FENCED" && status !== "FENCED";
+      if (!isUnfenced && was.incarnation === incarnation) continue;
       const recent = (this.#returns.get(id) ?? []).filter((at) => now < after(at, windowMs));
       this.#returns.set(id, [...recent, now]);
     }
@@ -61,18 +61,18 @@ export class PrimaryBalance {
       isAwaited ||
       handOvers.length < state.inProgress.size ||
       !state.shards.every((shard) => roster.isServed(shard));
-    const room = this.#pace.capacity(
+    const quota = this.#pace.capacity(
       handOvers.map(({ id }) => id),
       cluster,
     );
-    if (isBusy || room <= 0 || proposals.isTopicBusy(topic)) return;
-    const items = this.#wanted(cluster).flatMap(({ shard: id, to }) => {
+    if (isBusy || quota <= 0 || proposals.isTopicBusy(topic)) return;
+    const items = this.#planMoves(cluster).flatMap(({ shard: id, to }) => {
       const shard = state.shards[id];
       const isFree = shard?.pendingOp === undefined && !proposals.isShardBusy(id);
       return isFree && shard !== undefined ? [{ expect: expectationOf(shard), to }] : [];
     });
     if (items.length === 0) return;
-    const begun = items.slice(0, room);
+    const begun = items.slice(0, quota);
     const shards = begun.map(({ expect }) => expect.shard);
     const reason = "balancing primaries";
     proposals.propose(
@@ -81,7 +81,7 @@ export class PrimaryBalance {
     );
   }
 
-  #wanted({ state, roster, time }: LeaderView): readonly PlannedMove[] {
+  #planMoves({ state, roster, time }: LeaderView): readonly PlannedMove[] {
     const eligible = roster.active
       .map(({ record }) => record.id)
       .filter((node) => time.hasPassed(this.#backoffUntil(node)));
@@ -98,7 +98,7 @@ export class PrimaryBalance {
     const returns = this.#returns.get(node) ?? [];
     const last = returns.at(-1);
     if (last === undefined) return this.#quietUntil;
-    const rest = Math.min(backoffMs.first * 2 ** (returns.length - 1), backoffMs.most);
-    return later(this.#quietUntil, after(last, rest));
+    const delayMs = Math.min(backoffMs.first * 2 ** (returns.length - 1), backoffMs.most);
+    return later(this.#quietUntil, after(last, delayMs));
   }
 }

@@ -50,7 +50,7 @@ export function planShares(state: ControlState, nodes: readonly NodeId[]): reado
   const moves = sitesOf(state).flatMap((site) => {
     const draft = new PlacementDraft(state, site);
     // ⚑ placed-copy-stays
-    draft.keepPlacedReplicas();
+    draft.pinManualReplicas();
     return draft.steps("copy", (node) => nodes.includes(node));
   });
   return merged(moves).slice(0, limits.movesPerRebalanceMax);
@@ -189,7 +189,7 @@ class PlacementDraft {
   }
 
   /** Pins the replicas that an operator moved or promoted. */
-  keepPlacedReplicas(): void {
+  pinManualReplicas(): void {
     for (const [node, shards] of this.#movable) {
       for (const shard of shards) {
         const isChosen = shard.chosen?.why === "asked" && shard.primary?.node === node;
@@ -235,14 +235,14 @@ class PlacementDraft {
 
   /** Whether one of the two is out of bounds, and the step brings both nearer to their shares. */
   #isWorthwhile(kind: "copy" | "role", from: NodeRecord, to: NodeRecord): boolean {
-    const has = this.#of(kind, from.id);
-    const gets = this.#of(kind, to.id) + Math.max(0, this.#gained.get(to.id) ?? 0);
+    const fromCount = this.#of(kind, from.id);
+    const toCount = this.#of(kind, to.id) + Math.max(0, this.#gained.get(to.id) ?? 0);
     const [max, min] = [this.#share(kind, from), this.#share(kind, to)];
     const isNeeded =
-      has > Math.ceil(max * (1 + this.#tolerance)) ||
-      gets < Math.floor(min * (1 - this.#tolerance)) ||
-      (this.#isFair && gets === 0 && min >= 1);
-    return isNeeded && has - 1 >= Math.floor(max) && gets + 1 <= Math.ceil(min);
+      fromCount > Math.ceil(max * (1 + this.#tolerance)) ||
+      toCount < Math.floor(min * (1 - this.#tolerance)) ||
+      (this.#isFair && toCount === 0 && min >= 1);
+    return isNeeded && fromCount - 1 >= Math.floor(max) && toCount + 1 <= Math.ceil(min);
   }
 
   /** Among the best candidates, chooses the shard for which `to` ranks first on the ring. */

@@ -108,8 +108,8 @@ function placed(
 ): readonly (readonly Member[])[] {
   const members = new Map(nodes.map((node) => [node.id, memberOf(node)]));
   const plans = sites.map((site) => {
-    const there = nodes.filter((node) => isAt(site, node));
-    return placeShards({ nodes: there, shardCount, copies: site.copies });
+    const local = nodes.filter((node) => isAt(site, node));
+    return placeShards({ nodes: local, shardCount, copies: site.copies });
   });
   return Array.from({ length: shardCount }, (_, id) =>
     plans.flatMap((plan) => plan[id] ?? []).flatMap((node) => members.get(node) ?? []),

@@ -89,12 +89,12 @@ export class ReplicaRepair {
       const isShort = sites.length > 0;
       if (!isShort && !isStranded(shard, cluster)) continue;
       const holders = replicasOf(shard);
-      const hasRoom = roster.active.some(
+      const hasTarget = roster.active.some(
         ({ member, record }) =>
           holders.every((one) => one.node !== member.node) &&
           (!isShort || sites.some((site) => isAt(site, record))),
       );
-      if (!hasRoom) continue;
+      if (!hasTarget) continue;
       lacking[isShort ? (isUrgent ? "urgent" : "short") : "stranded"].push(shard);
     }
     const plan = (shards: readonly Shard[], excluded: ReadonlySet<NodeId>) =>
@@ -204,7 +204,7 @@ export class ReplicaRepair {
     const { state, roster, time } = cluster;
     const { heartbeatMs } = state.settings;
     const requests = new Map<NodeId, DropItem[]>();
-    let room = this.#dropQuota(cluster);
+    let quota = this.#dropQuota(cluster);
     for (const shard of state.shards) {
       const requested = this.#requested.get(shard.id);
       if (requested !== undefined) {
@@ -220,7 +220,7 @@ export class ReplicaRepair {
       if (shard.primary === undefined || !roster.isLive(shard.primary)) continue;
       const member = this.#surplus(shard, cluster);
       if (member === undefined) continue;
-      if (roster.isLeaving(member) && room-- <= 0) continue;
+      if (roster.isLeaving(member) && quota-- <= 0) continue;
       const { id, epoch, configVersion } = shard;
       const item = { shard: id, epoch, configVersion, member };
       this.#requested.set(shard.id, { item, at: time.now });
@@ -241,9 +241,10 @@ export class ReplicaRepair {
       if (leaving === undefined) continue;
       left++;
       const requested = this.#requested.get(shard.id);
-      const isAsked =
+      const isPending =
         requested?.item.epoch === shard.epoch && sameMember(requested.item.member, leaving);
-      if (isAsked && !time.hasPassed(after(requested.at, state.settings.heartbeatMs))) inProgress++;
+      if (isPending && !time.hasPassed(after(requested.at, state.settings.heartbeatMs)))
+        inProgress++;
     }
     return groupOf(left) - inProgress;
   }

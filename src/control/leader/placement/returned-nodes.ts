@@ -11,7 +11,7 @@ import { loadsOf, planShares, underloadedNodes } from "./rebalance.js";
 /** Tracks returning nodes for one leader term. */
 export class ReturnedNodes {
   /** Nodes that returned and have not been handled yet. */
-  readonly #open = new Set<NodeId>();
+  readonly #pending = new Set<NodeId>();
   /** The last index of the history that was read. */
   #readThrough = 0;
   /** The cluster's initial node count. */
@@ -23,13 +23,13 @@ export class ReturnedNodes {
 
   plan(cluster: LeaderView, proposals: ProposalTracker): void {
     const { state, roster } = cluster;
-    const isBeginning = state.nodes.size <= this.#expectedNodes;
-    for (const id of returnedSince(state, this.#readThrough, isBeginning)) this.#open.add(id);
+    const isNewCluster = state.nodes.size <= this.#expectedNodes;
+    for (const id of returnedSince(state, this.#readThrough, isNewCluster)) this.#pending.add(id);
     this.#readThrough = state.appliedIndex;
-    if (this.#open.size === 0 || !isQuiet(cluster, proposals)) return;
+    if (this.#pending.size === 0 || !isQuiet(cluster, proposals)) return;
     const underloaded = underloadedNodes(state);
     for (const { record } of roster.active) {
-      const isUnderloaded = this.#open.delete(record.id) && underloaded.has(record.id);
+      const isUnderloaded = this.#pending.delete(record.id) && underloaded.has(record.id);
       // The next node is handled once these moves have finished.
       if (isUnderloaded && fill(record.id, state, proposals)) return;
     }
@@ -76,10 +76,10 @@ function fill(node: NodeId, state: ControlState, proposals: ProposalTracker): bo
  */
 export function isQuiet({ state, roster, slow }: LeaderView, proposals: ProposalTracker): boolean {
   const replicaCount = Math.min(state.settings.copies, roster.active.length);
-  const isWhole = (shard: Shard): boolean =>
+  const isComplete = (shard: Shard): boolean =>
     roster.isServed(shard) &&
     shard.pendingOp === undefined &&
     (slow.has(shard.id) || (shard.joining.length === 0 && shard.inSync.length >= replicaCount)) &&
     !proposals.isShardBusy(shard.id);
-  return state.inProgress.size === 0 && state.shards.every(isWhole);
+  return state.inProgress.size === 0 && state.shards.every(isComplete);
 }

@@ -22,8 +22,8 @@ export class Ring {
   constructor(nodes: readonly WeightedNode[]) {
     const unit = unitOf(nodes);
     const points = nodes.flatMap(({ id, weight }) =>
-      Array.from({ length: Math.max(1, Math.floor(weight / unit)) }, (_, turn) => ({
-        at: hash32(utf8(`${id}#${turn}`)),
+      Array.from({ length: Math.max(1, Math.floor(weight / unit)) }, (_, index) => ({
+        at: hash32(utf8(`${id}#${index}`)),
         node: id,
       })),
     );
@@ -60,7 +60,7 @@ type CachedRing = { readonly nodes: readonly WeightedNode[]; readonly ring: Ring
 
 /** One ring for all nodes, and one for each region with read replicas. */
 const ringsCached = 16;
-let kept: readonly CachedRing[] = [];
+let rings: readonly CachedRing[] = [];
 
 /**
  * Caches recent rings, since the leader needs them repeatedly and large rings are slow to build.
@@ -69,10 +69,10 @@ export function ringOf(nodes: readonly WeightedNode[]): Ring {
   const isSame = (one: CachedRing): boolean =>
     one.nodes.length === nodes.length &&
     one.nodes.every(({ id, weight }, at) => id === nodes[at]?.id && weight === nodes[at].weight);
-  const cached = kept.find(isSame);
-  if (cached !== undefined && cached === kept[0]) return cached.ring;
+  const cached = rings.find(isSame);
+  if (cached !== undefined && cached === rings[0]) return cached.ring;
   const latest = cached ?? { nodes, ring: new Ring(nodes) };
-  kept = [latest, ...kept.filter((one) => one !== cached)].slice(0, ringsCached);
+  rings = [latest, ...rings.filter((one) => one !== cached)].slice(0, ringsCached);
   return latest.ring;
 }
 

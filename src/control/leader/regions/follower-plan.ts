@@ -111,12 +111,12 @@ export class FollowerPlan {
   ): void {
     const { state, time } = cluster;
     const slow = [...this.#spareSince].filter(([, at]) => time.hasPassed(after(at, slowMs)));
-    const room = this.#pace.capacity([...this.#spareSince.keys()], cluster);
+    const quota = this.#pace.capacity([...this.#spareSince.keys()], cluster);
     // Moves of replicas come first.
     if (state.inProgress.size > 0 || slow.length > 0 || proposals.isTopicBusy(topic)) return;
     const added: AddedFollower[] = [];
     for (const region of regions) {
-      if (added.length >= room) break;
+      if (added.length >= quota) break;
       const shards = state.shards.map((shard) => {
         const { spare, successors } = region.replaced(shard);
         return {
@@ -125,7 +125,7 @@ export class FollowerPlan {
           isFree: spare.length === 0 && isFree(shard, cluster, proposals),
         };
       });
-      added.push(...spreadFollowers(region.nodes, shards, room - added.length));
+      added.push(...spreadFollowers(region.nodes, shards, quota - added.length));
     }
     const items = added.map(({ shard, to }) => {
       return { expect: expectationOf(shard), join: [to], drop: [] };
@@ -157,11 +157,11 @@ function regionsOf(
   );
 }
 
-function propose(items: readonly Change[], proposals: ProposalTracker, about?: string): void {
+function propose(items: readonly Change[], proposals: ProposalTracker, topicName?: string): void {
   const shards = items.map(({ expect }) => expect.shard);
   const scope = { shards, nodes: [] };
   proposals.propose(
     { kind: "change-followers", items },
-    about === undefined ? scope : { ...scope, topic: about },
+    topicName === undefined ? scope : { ...scope, topic: topicName },
   );
 }

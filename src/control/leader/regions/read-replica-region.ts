@@ -13,7 +13,7 @@ import type { ControlState, NodeRecord } from "../../state/control-state.js";
 import { memberOf } from "../../state/registry.js";
 import { Loads, NodeTopology } from "../placement/placement.js";
 
-export type FollowingRegionOptions = {
+export type RegionOptions = {
   readonly region: string;
   /** The nodes eligible to host read replicas. */
   readonly nodes: readonly NodeRecord[];
@@ -31,12 +31,12 @@ export type Replaced = {
 /** A region that can host read replicas, for one planning pass. */
 export class ReadReplicaRegion {
   readonly nodes: readonly NodeRecord[];
-  readonly #options: FollowingRegionOptions;
+  readonly #options: RegionOptions;
   readonly #wanted: number;
   /** Computed lazily, when a shard has too few or too many read replicas. */
-  #room: { readonly topology: NodeTopology; readonly loads: Loads } | undefined;
+  #placement: { readonly topology: NodeTopology; readonly loads: Loads } | undefined;
 
-  constructor(options: FollowingRegionOptions) {
+  constructor(options: RegionOptions) {
     this.#options = options;
     this.nodes = options.nodes;
     this.#wanted = Math.min(options.state.settings.followers, options.nodes.length);
@@ -79,13 +79,13 @@ export class ReadReplicaRegion {
   }
 
   #counted(): { readonly topology: NodeTopology; readonly loads: Loads } {
-    if (this.#room !== undefined) return this.#room;
+    if (this.#placement !== undefined) return this.#placement;
     const { shards } = this.#options.state;
     const topology = new NodeTopology(this.nodes);
     const loads = new Loads(topology, shards.length * this.#wanted);
     for (const { node } of shards.flatMap(followersOf).filter(this.#isHere)) loads.add(node);
-    this.#room = { topology, loads };
-    return this.#room;
+    this.#placement = { topology, loads };
+    return this.#placement;
   }
 
   readonly #isHere = ({ node }: Member): boolean =>
@@ -94,8 +94,8 @@ export class ReadReplicaRegion {
   #staying(shard: Shard): readonly Member[] {
     const { state, lost } = this.#options;
     return followersOf(shard).filter((member) => {
-      const standing = state.nodes.get(member.node)?.state;
-      const stays = standing === "ACTIVE" || standing === "FENCED";
+      const status = state.nodes.get(member.node)?.state;
+      const stays = status === "ACTIVE" || status === "FENCED";
       return stays && this.#isHere(member) && !lost.has(member.node);
     });
   }

@@ -7,11 +7,11 @@ import type { LeaderView } from "../roster.js";
 
 /** The regions without a reachable node. */
 export function unreachableRegions({ roster }: LeaderView): ReadonlySet<string> {
-  const silent = new Set(roster.all.map(({ record }) => record.region));
+  const unreachable = new Set(roster.all.map(({ record }) => record.region));
   for (const { record, live, returned } of roster.all) {
-    if (live || returned) silent.delete(record.region);
+    if (live || returned) unreachable.delete(record.region);
   }
-  return silent;
+  return unreachable;
 }
 
 /** Whether every in-sync replica that may still come back is in one of these regions. */

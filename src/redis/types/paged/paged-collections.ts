@@ -42,7 +42,7 @@ function scoredIn(page: Uint8Array, keyAt: number, keyEnd: number): Scored {
 class PagedNames {
   readonly trees: Trees;
   protected readonly tree: PageTree;
-  #lastSought: { readonly name: string; readonly position: LeafPosition } | undefined;
+  #lastLookup: { readonly name: string; readonly position: LeafPosition } | undefined;
 
   constructor(trees: Trees) {
     this.trees = trees;
@@ -60,15 +60,15 @@ class PagedNames {
   delete(name: string): boolean {
     const position = this.find(name);
     if (position.isFound) this.tree.removeFrom(position, 1);
-    this.#lastSought = undefined;
+    this.#lastLookup = undefined;
     return position.isFound;
   }
 
   /** Caches the lookup, since most commands find a name before changing it. */
   protected find(name: string): LeafPosition {
-    if (this.#lastSought?.name === name) return this.#lastSought.position;
+    if (this.#lastLookup?.name === name) return this.#lastLookup.position;
     const position = this.tree.seek(bytesOf(name));
-    this.#lastSought = { name, position };
+    this.#lastLookup = { name, position };
     return position;
   }
 
@@ -76,7 +76,7 @@ class PagedNames {
     const position = this.find(name);
     if (position.isFound) this.tree.replace(position, value);
     else this.tree.insert(position, bytesOf(name), value);
-    this.#lastSought = undefined;
+    this.#lastLookup = undefined;
   }
 
   /**
@@ -207,10 +207,10 @@ export class PagedScores extends PagedNames implements Scores {
   }
 
   set(member: string, score: number): void {
-    const present = this.get(member);
-    if (Object.is(present, score)) return;
+    const current = this.get(member);
+    if (Object.is(current, score)) return;
     this.write(member, bytesOfScore(score));
-    if (present !== undefined) this.#removeFromOrder(member, present);
+    if (current !== undefined) this.#removeFromOrder(member, current);
     const orderKey = scoreOrder(score, member);
     this.#order.insert(this.#order.seek(orderKey), orderKey, emptyBytes);
   }
@@ -234,9 +234,9 @@ export class PagedScores extends PagedNames implements Scores {
     return this.#order.seek(scoreOrder(this.get(member) ?? 0, member)).index;
   }
 
-  below(score: number, isOver: boolean): number {
+  below(score: number, isInclusive: boolean): number {
     const key = scoreOrder(score, "");
-    if (!isOver) return this.#order.seek(key).index;
+    if (!isInclusive) return this.#order.seek(key).index;
     // The successor of the encoded score: no member's key lies in between.
     let at = key.length - 1;
     while (at > 0 && key[at] === 0xff) key[at--] = 0;
@@ -244,11 +244,11 @@ export class PagedScores extends PagedNames implements Scores {
     return this.#order.seek(key).index;
   }
 
-  belowName(name: string, isOver: boolean): number {
+  belowName(name: string, isInclusive: boolean): number {
     const [first] = this.#order.entries(0, 1);
     const score = first === undefined ? 0 : scoreIn(first.key, true);
     const { index, isFound } = this.#order.seek(scoreOrder(score, name));
-    return isFound && isOver ? index + 1 : index;
+    return isFound && isInclusive ? index + 1 : index;
   }
 
   remove(index: number, count: number): void {

@@ -59,9 +59,9 @@ function put(tree: EntryTree, key: Uint8Array, value: Uint8Array): void {
   else tree.insert(position, key, value);
 }
 
-function removeAll(tree: EntryTree, head: Uint8Array): number {
-  const { index } = tree.seek(head);
-  const count = tree.seek(prefixEnd(head)).index - index;
+function removeAll(tree: EntryTree, prefix: Uint8Array): number {
+  const { index } = tree.seek(prefix);
+  const count = tree.seek(prefixEnd(prefix)).index - index;
   if (count > 0) tree.remove(index, count);
   return count;
 }
@@ -74,13 +74,13 @@ export class Groups {
   constructor(stream: Stream) {
     const { trees } = stream;
     this.#stream = stream;
-    this.#metadata = trees.at(treeOf.facts);
+    this.#metadata = trees.at(treeOf.metadata);
     this.#pending = trees.at(treeOf.pending);
   }
 
   get(name: string): Group | undefined {
     const position = this.#metadata.seek(keyOf("g", name));
-    return position.isFound ? groupIn(name, this.#metadata.at(position).value) : undefined;
+    return position.isFound ? decodeGroup(name, this.#metadata.at(position).value) : undefined;
   }
 
   put({ name, lastId, entriesRead }: Group): void {
@@ -100,16 +100,16 @@ export class Groups {
   }
 
   all(): Group[] {
-    return this.#rows("g").map(({ name, value }) => groupIn(name, value));
+    return this.#rows("g").map(({ name, value }) => decodeGroup(name, value));
   }
 
   consumers(group: string): Consumer[] {
-    return this.#rows("c", group).map(({ name, value }) => consumerIn(name, value));
+    return this.#rows("c", group).map(({ name, value }) => decodeConsumer(name, value));
   }
 
   consumer(group: string, name: string): Consumer | undefined {
     const position = this.#metadata.seek(keyOf("c", group, name));
-    return position.isFound ? consumerIn(name, this.#metadata.at(position).value) : undefined;
+    return position.isFound ? decodeConsumer(name, this.#metadata.at(position).value) : undefined;
   }
 
   putConsumer(group: string, { name, seenAt, activeAt, pending }: Consumer): void {
@@ -131,36 +131,36 @@ export class Groups {
 
   /** The number of pending entries of a group. */
   pendingCount(group: string): number {
-    const head = keyOf("", group);
-    return this.#pending.seek(prefixEnd(head)).index - this.#pending.seek(head).index;
+    const prefix = keyOf("", group);
+    return this.#pending.seek(prefixEnd(prefix)).index - this.#pending.seek(prefix).index;
   }
 
   /** The pending entries of a group in the order of their ids. */
   *pendingFrom(group: string, from: StreamId): Iterable<Pending> {
-    const head = keyOf("", group);
+    const prefix = keyOf("", group);
     const first = this.#pending.seek(pendingKey(group, from)).index;
-    const count = this.#pending.seek(prefixEnd(head)).index - first;
+    const count = this.#pending.seek(prefixEnd(prefix)).index - first;
     const entries = this.#pending.entries(first, count);
     for (const { key, value } of this.#stream.work.each(
       entries,
       "acknowledge or claim entries first",
     )) {
-      yield pendingIn(idIn(key, head.length), value);
+      yield decodePending(idIn(key, prefix.length), value);
     }
   }
 
   /** The last pending entry of a group. */
   lastPending(group: string): StreamId | undefined {
-    const head = keyOf("", group);
-    const { index } = this.#pending.seek(prefixEnd(head));
+    const prefix = keyOf("", group);
+    const { index } = this.#pending.seek(prefixEnd(prefix));
     if (this.pendingCount(group) === 0) return undefined;
-    for (const { key } of this.#pending.entries(index - 1, 1)) return idIn(key, head.length);
+    for (const { key } of this.#pending.entries(index - 1, 1)) return idIn(key, prefix.length);
     return undefined;
   }
 
   pending(group: string, id: StreamId): Pending | undefined {
     const position = this.#pending.seek(pendingKey(group, id));
-    return position.isFound ? pendingIn(id, this.#pending.at(position).value) : undefined;
+    return position.isFound ? decodePending(id, this.#pending.at(position).value) : undefined;
   }
 
   /** Records an entry's delivery to a consumer. The caller updates the consumer's counts. */
@@ -190,11 +190,11 @@ export class Groups {
 
   /** The metadata rows under a key prefix, sorted by the key's last component. */
   #rows(kind: string, ...names: readonly string[]): { name: string; value: Uint8Array }[] {
-    const head = keyOf(kind, ...names);
-    const { index } = this.#metadata.seek(head);
-    const count = this.#metadata.seek(prefixEnd(head)).index - index;
+    const prefix = keyOf(kind, ...names);
+    const { index } = this.#metadata.seek(prefix);
+    const count = this.#metadata.seek(prefixEnd(prefix)).index - index;
     const rows = Array.from(this.#metadata.entries(index, count), ({ key, value }) => ({
-      name: textOf(key.subarray(head.length + 4)),
+      name: textOf(key.subarray(prefix.length + 4)),
       value,
     }));
     return rows.sort((a, b) => (a.name < b.name ? -1 : 1));
@@ -205,18 +205,18 @@ function pendingKey(group: string, id: StreamId): Uint8Array {
   return Buffer.concat([keyOf("", group), idBytes(id)]);
 }
 
-function groupIn(name: string, value: Uint8Array): Group {
+function decodeGroup(name: string, value: Uint8Array): Group {
   const reader = new Reader(value);
   const lastId = idIn(reader.raw(16));
   return { name, lastId, entriesRead: reader.optional((from) => from.varint()) };
 }
 
-function consumerIn(name: string, value: Uint8Array): Consumer {
+function decodeConsumer(name: string, value: Uint8Array): Consumer {
   const reader = new Reader(value);
   return { name, seenAt: reader.f64(), activeAt: reader.f64(), pending: reader.varint() };
 }
 
-function pendingIn(id: StreamId, value: Uint8Array): Pending {
+function decodePending(id: StreamId, value: Uint8Array): Pending {
   const reader = new Reader(value);
   const [deliveredAt, deliveryCount] = [reader.f64(), reader.varint()];
   return { id, deliveredAt, deliveryCount, consumer: textOf(reader.raw(reader.remaining)) };

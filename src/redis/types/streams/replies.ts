@@ -4,7 +4,7 @@ import type { Reply } from "../../../resp/reply.js";
 import type { Items } from "../items.js";
 import { Stream, type StreamEntry } from "./stream.js";
 import { idText } from "./stream-id.js";
-import { WholeTrees } from "./trees.js";
+import { InlineTrees } from "./trees.js";
 
 /** @throws {CommandError} when the key holds another type */
 export function openStream(items: Items, key: Uint8Array): Stream | undefined {
@@ -13,7 +13,7 @@ export function openStream(items: Items, key: Uint8Array): Stream | undefined {
 }
 
 export function newStream({ work }: Items): Stream {
-  return new Stream(new WholeTrees(), work);
+  return new Stream(new InlineTrees(), work);
 }
 
 /** Stores a stream after it was changed. */

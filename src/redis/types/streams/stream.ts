@@ -22,7 +22,7 @@ import {
 import type { StreamTrees } from "./trees.js";
 
 /** The trees of a stream. The first one holds the metadata and groups, so it is never empty. */
-export const treeOf = { facts: 0, log: 1, pending: 2 } as const;
+export const treeOf = { metadata: 0, log: 1, pending: 2 } as const;
 
 export type StreamEntry = {
   readonly id: StreamId;
@@ -59,7 +59,7 @@ export class Stream {
     this.work = work;
     this.trees = trees;
     this.#log = trees.at(treeOf.log);
-    const metadata = trees.at(treeOf.facts);
+    const metadata = trees.at(treeOf.metadata);
     const position = metadata.seek(metadataKey);
     if (!position.isFound) return;
     const { value } = metadata.at(position);
@@ -78,7 +78,7 @@ export class Stream {
     putId(value, 0, lastId);
     putId(value, 16, maxDeletedId);
     putVarint(value, 32, entriesAdded);
-    const metadata = this.trees.at(treeOf.facts);
+    const metadata = this.trees.at(treeOf.metadata);
     const position = metadata.seek(metadataKey);
     if (position.isFound) metadata.replace(position, value);
     else metadata.insert(position, metadataKey, value);

@@ -11,7 +11,7 @@ export type StreamTrees = { at(number: number): EntryTree };
 /** The number of trees per stream. */
 export const streamTrees = 3;
 
-class WholeTree implements EntryTree {
+class InlineTree implements EntryTree {
   readonly #entries: Entry[];
 
   constructor(entries: Entry[] = []) {
@@ -73,17 +73,17 @@ class WholeTree implements EntryTree {
 }
 
 /** A stream's trees, stored as a single value. */
-export class WholeTrees implements StreamTrees {
-  readonly #trees: WholeTree[];
+export class InlineTrees implements StreamTrees {
+  readonly #trees: InlineTree[];
 
-  constructor(trees: WholeTree[] = []) {
+  constructor(trees: InlineTree[] = []) {
     this.#trees = trees;
   }
 
   /** Returns the tree at this zero-based index. */
-  at(number: number): WholeTree {
-    while (this.#trees.length <= number) this.#trees.push(new WholeTree());
-    return this.#trees[number] as WholeTree;
+  at(number: number): InlineTree {
+    while (this.#trees.length <= number) this.#trees.push(new InlineTree());
+    return this.#trees[number] as InlineTree;
   }
 
   write(writer: Writer): void {
@@ -94,11 +94,11 @@ export class WholeTrees implements StreamTrees {
   }
 
   /** @throws {DecodeError} when the bytes are malformed */
-  static read(reader: Reader): WholeTrees {
-    const treeIn = (from: Reader): WholeTree => {
+  static read(reader: Reader): InlineTrees {
+    const treeIn = (from: Reader): InlineTree => {
       const entry = (): Entry => ({ key: from.bytes(), value: from.bytes() });
-      return new WholeTree(Array.from({ length: from.varint() }, entry));
+      return new InlineTree(Array.from({ length: from.varint() }, entry));
     };
-    return new WholeTrees([...reader.list(treeIn)]);
+    return new InlineTrees([...reader.list(treeIn)]);
   }
 }

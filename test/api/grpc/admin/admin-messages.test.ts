@@ -35,8 +35,8 @@ it("has a field for every setting of a namespace", () => {
   expect(configFromMessage(NamespaceConfig.decode(bytes))).toEqual({ ok: true, config });
   // A message from a node that predates the newest settings.
   const older = { ...configToMessage(config), trustedOutage: undefined };
-  const answered = NamespaceConfig.decode(NamespaceConfig.encode(older as never).finish());
-  expect(configFromMessage(answered)).toEqual({ ok: true, config: defaultNamespaceConfig });
+  const decoded = NamespaceConfig.decode(NamespaceConfig.encode(older as never).finish());
+  expect(configFromMessage(decoded)).toEqual({ ok: true, config: defaultNamespaceConfig });
 });
 
 it.each([

@@ -6,18 +6,18 @@ import type { Executed } from "../../../../src/driver/shard/shard-call.js";
 import type { LoadRequest } from "../../../../src/model/data-request.js";
 
 it("releases all leases, even those with the same stamp on different shards", () => {
-  const back: string[] = [];
+  const released: string[] = [];
   const held = new HeldLeases({
-    giveBack: ({ key, lease }) => back.push(`${fromUtf8(key)} ${lease}`),
+    releaseLease: ({ key, lease }) => released.push(`${fromUtf8(key)} ${lease}`),
   });
   const leased = (stamp: number) =>
     ({ ok: true, reply: { kind: "get", lease: { stamp, leaseMs: 500 } } }) as unknown as Executed;
   const load = (key: string) =>
     ({ kind: "load", namespace: "n", key: utf8(key) }) as unknown as LoadRequest;
-  for (const key of ["a", "b", "c"]) held.note(load(key), leased(7));
-  held.note(load("a"), leased(8));
+  for (const key of ["a", "b", "c"]) held.record(load(key), leased(7));
+  held.record(load("a"), leased(8));
   const filled = { ok: true, reply: { kind: "fill" } } as unknown as Executed;
-  held.note({ ...load("b"), kind: "fill", lease: 7 } as never, filled);
+  held.record({ ...load("b"), kind: "fill", lease: 7 } as never, filled);
   held.giveBack();
-  expect(back).toEqual(["a 7", "c 7", "a 8"]);
+  expect(released).toEqual(["a 7", "c 7", "a 8"]);
 });

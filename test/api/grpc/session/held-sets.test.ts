@@ -5,14 +5,14 @@ import { instant } from "../../../../src/base/time.js";
 import { HeldReplies } from "../../../../src/driver/shard/held-replies.js";
 import { MeteredRequests } from "../../../../src/service/traffic/request-meter.js";
 
-function waiting() {
-  const answers: unknown[] = [];
+function setUp() {
+  const results: unknown[] = [];
   const meter = new MeteredRequests("session", "set", "default");
   const replies = new HeldReplies();
   const sets = new HeldSets({
     now: () => instant(10),
-    stored: (tag, version) => answers.push([tag, version]),
-    failed: (tag, { code }) => answers.push([tag, code]),
+    stored: (tag, version) => results.push([tag, version]),
+    failed: (tag, { code }) => results.push([tag, code]),
   });
   const row = { shard: 3, replica: { achieved: () => 2 } } as never;
   const hold = (tag: number, need: number, { since = 0, deadline = 100 } = {}): void => {
@@ -26,22 +26,22 @@ function waiting() {
       waiter.release(need, ticket);
     }
   };
-  return { answers, meter, replies, sets, hold, acknowledge };
+  return { results, meter, replies, sets, hold, acknowledge };
 }
 
 it("does not complete a set on the ack of a cancelled one with the same tag", () => {
-  const { answers, sets, hold, acknowledge } = waiting();
+  const { results, sets, hold, acknowledge } = setUp();
   hold(0, 5);
   expect([sets.cancel(0), sets.cancel(0), sets.open]).toEqual([true, false, 0]);
   hold(0, 6);
   acknowledge(5);
-  expect([answers, sets.open]).toEqual([[], 1]);
+  expect([results, sets.open]).toEqual([[], 1]);
   acknowledge(6);
-  expect([answers, sets.open, sets.cancel(0)]).toEqual([[[0, 6]], 0, false]);
+  expect([results, sets.open, sets.cancel(0)]).toEqual([[[0, 6]], 0, false]);
 });
 
 it("times out only expired sets and keeps the others in order", () => {
-  const { answers, replies, hold, acknowledge } = waiting();
+  const { results, replies, hold, acknowledge } = setUp();
   for (const [tag, deadline] of [100, 20, 100].entries()) hold(tag, 5 + tag, { deadline });
   expect([replies.ticksWaited(), replies.ticksWaited()]).toEqual([0, 1]);
   replies.expire(instant(20));
@@ -49,7 +49,7 @@ it("times out only expired sets and keeps the others in order", () => {
   acknowledge(5);
   expect(replies.ticksWaited()).toBe(0);
   acknowledge(7);
-  expect(answers).toEqual([
+  expect(results).toEqual([
     [1, "INDETERMINATE"],
     [0, 5],
     [2, 7],
@@ -57,9 +57,9 @@ it("times out only expired sets and keeps the others in order", () => {
 });
 
 it("times each set from its own start, even if its caller has left", () => {
-  const { answers, meter, sets, hold, acknowledge } = waiting();
+  const { results, meter, sets, hold, acknowledge } = setUp();
   for (const [tag, since] of [1, 1, 4].entries()) hold(tag, 5 + tag, { since });
   sets.abandon();
   acknowledge(7);
-  expect([answers, sets.open, meter.latencies.totalMs]).toEqual([[], 0, 9 + 9 + 6]);
+  expect([results, sets.open, meter.latencies.totalMs]).toEqual([[], 0, 9 + 9 + 6]);
 });

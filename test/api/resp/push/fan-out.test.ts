@@ -3,14 +3,14 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { expect, it } from "vitest";
 import type { Peers } from "../../../../src/api/resp/peers.js";
 import { PatternIndex } from "../../../../src/api/resp/push/pattern-index.js";
-import { nothingFollowed, PubSub, type Subscriber } from "../../../../src/api/resp/push/pubsub.js";
+import { noSubscriptions, PubSub, type Subscriber } from "../../../../src/api/resp/push/pubsub.js";
 import { ScriptStore } from "../../../../src/api/resp/script-store.js";
 import { utf8 } from "../../../../src/base/bytes.js";
 import { Random } from "../../../../src/base/random.js";
 import { matchesGlob } from "../../../../src/model/glob.js";
 import { textOf } from "../../../../src/redis/types/args.js";
 
-const alone = {
+const noPeers = {
   forSubscriberCounts: () => ({ map: () => ({ nodes: new Map() }), reachable: () => [] }),
   broadcast: async () => 0,
 } as unknown as Peers;
@@ -32,13 +32,13 @@ it("finds every pattern that matches, as patterns are added and removed", () => 
 });
 
 it("spreads a large fan-out over several turns, and keeps the order of messages", async () => {
-  const pubsub = new PubSub(alone, () => true);
+  const pubsub = new PubSub(noPeers, () => true);
   const received = Array.from({ length: 2000 }, () => {
     const messages: string[] = [];
     const subscriber: Subscriber = {
       kind: "proxy",
-      followed: nothingFollowed(),
-      followedBytes: 0,
+      subscribed: noSubscriptions(),
+      subscribedBytes: 0,
       caller: undefined,
       push: (push) =>
         void messages.push(
@@ -47,7 +47,7 @@ it("spreads a large fan-out over several turns, and keeps the order of messages"
       may: () => true,
       isVisibleTo: () => true,
     };
-    pubsub.follow(subscriber, "channel", "c");
+    pubsub.subscribe(subscriber, "channel", "c");
     return messages;
   });
   const borrowed = new Uint8Array(1);
@@ -63,11 +63,11 @@ it("spreads a large fan-out over several turns, and keeps the order of messages"
 });
 
 it("keeps a loaded script while others that came by EVAL are evicted", async () => {
-  const scripts = new ScriptStore(alone);
+  const scripts = new ScriptStore(noPeers);
   const [evaluated, loaded] = [
-    scripts.keep(utf8("return 0")),
+    scripts.add(utf8("return 0")),
     await scripts.load(utf8("return 'x'")),
   ];
-  for (let at = 1; at <= 2000; at++) scripts.keep(utf8(`return ${at}`));
+  for (let at = 1; at <= 2000; at++) scripts.add(utf8(`return ${at}`));
   expect([scripts.get(evaluated), scripts.get(loaded)]).toEqual([undefined, utf8("return 'x'")]);
 });

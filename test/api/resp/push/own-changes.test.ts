@@ -10,10 +10,10 @@ it("suppresses an own change that precedes its reply, and preserves order", () =
   const received: number[] = [];
   const onRecord = (at: number) => own.onRecord(record(at), () => received.push(at));
   onRecord(1);
-  const answered = own.begin();
+  const complete = own.begin();
   for (const at of [2, 3, 4]) onRecord(at);
   expect(received).toEqual([1]);
-  answered(record(3));
+  complete(record(3));
   expect(received).toEqual([1, 2, 4]);
   onRecord(5);
   expect(received).toEqual([1, 2, 4, 5]);
@@ -33,8 +33,8 @@ it("waits only for writes that were in flight", () => {
 
 it("invalidates everything when its queue overflows", () => {
   const own = new OwnChanges();
-  let heard = 0;
+  let delivered = 0;
   own.begin();
-  for (let at = 1; at <= 5000; at++) own.onRecord(record(at), () => heard++);
-  expect(heard).toBeGreaterThan(4000);
+  for (let at = 1; at <= 5000; at++) own.onRecord(record(at), () => delivered++);
+  expect(delivered).toBeGreaterThan(4000);
 });

@@ -13,12 +13,12 @@ let redis: Redis;
 let other: Redis;
 let id = "";
 /** The invalidated keys redirected to this client, as one string per message. */
-const heard: string[] = [];
+const notified: string[] = [];
 beforeAll(async () => {
   endpoint = await startRedisNode();
   other = endpoint.client();
   const listener = endpoint.client({ protocol: 2 });
-  listener.on("message", (_channel, keys) => heard.push(String(keys)));
+  listener.on("message", (_channel, keys) => notified.push(String(keys)));
   id = String(await listener.client("ID"));
   await listener.subscribe("__redis__:invalidate");
 });
@@ -28,7 +28,7 @@ beforeEach(async () => {
   await redis?.call("CLIENT", "TRACKING", "OFF");
   redis = endpoint.client();
   await other.flushall();
-  heard.length = 0;
+  notified.length = 0;
 });
 
 const track = (...options: string[]) =>
@@ -41,9 +41,9 @@ it("notifies a reader only of changes after its read", async () => {
   await redis.incr("{t}b");
   await redis.get("{t}b");
   await other.incr("{t}b");
-  await eventually(() => expect(heard).toEqual(["{t}b"]));
+  await eventually(() => expect(notified).toEqual(["{t}b"]));
   await other.del("{t}a");
-  await eventually(() => expect(heard).toEqual(["{t}b", "{t}a"]));
+  await eventually(() => expect(notified).toEqual(["{t}b", "{t}a"]));
 });
 
 it("notifies a reader when a key expires", async () => {
@@ -53,16 +53,16 @@ it("notifies a reader when a key expires", async () => {
     await redis.set("k", "v", "PX", 500);
     value = await redis.get("k");
   }
-  await eventually(() => expect(heard).toContain("k"));
+  await eventually(() => expect(notified).toContain("k"));
 });
 
 it("notifies BCAST clients immediately, with one message per prefix", async () => {
   await track("BCAST", "PREFIX", "foo", "PREFIX", "bar");
   await other.multi().incr("foo:1{t}").incr("bar:1{t}").incr("foo:2{t}").incr("no{t}").exec();
-  await eventually(() => expect(heard).toEqual(["bar:1{t}", "foo:1{t},foo:2{t}"]));
+  await eventually(() => expect(notified).toEqual(["bar:1{t}", "foo:1{t},foo:2{t}"]));
   await track("BCAST", "PREFIX", "baz");
   await other.set("baz", "1");
-  await eventually(() => expect(heard.at(-1)).toBe("baz"));
+  await eventually(() => expect(notified.at(-1)).toBe("baz"));
 });
 
 it("tracks keys read by a transaction or script until they change", async () => {
@@ -74,13 +74,13 @@ it("tracks keys read by a transaction or script until they change", async () => 
   await redis.eval("return redis.call('incr', KEYS[1])", 2, "{t}b", "{t}c");
   await other.mset("{t}b", "2", "{t}c", "2");
   await other.set("{t}a", "2");
-  await eventually(() => expect(heard).toEqual(["{t}c", "{t}a"]));
+  await eventually(() => expect(notified).toEqual(["{t}c", "{t}a"]));
 });
 
 it("invalidates a value that a transaction read and then overwrote", async () => {
   await track();
   await redis.multi().get("k").set("k", "v").exec();
-  await eventually(() => expect(heard).toEqual(["k"]));
+  await eventually(() => expect(notified).toEqual(["k"]));
 });
 
 it("does not notify a NOLOOP client of its own changes", async () => {
@@ -90,9 +90,9 @@ it("does not notify a NOLOOP client of its own changes", async () => {
   await redis.set("{t}own", "1");
   await redis.multi().incr("{t}own").del("{t}own").exec();
   await other.set("{t}z", "1");
-  await eventually(() => expect(heard).toEqual(["{t}a", "{t}z"]));
+  await eventually(() => expect(notified).toEqual(["{t}a", "{t}z"]));
   await other.set("{t}own", "2");
-  await eventually(() => expect(heard).toEqual(["{t}a", "{t}z", "{t}own"]));
+  await eventually(() => expect(notified).toEqual(["{t}a", "{t}z", "{t}own"]));
 });
 
 it("notifies a BCAST NOLOOP client only of others' changes and expiry", async () => {
@@ -100,7 +100,7 @@ it("notifies a BCAST NOLOOP client only of others' changes and expiry", async ()
   await redis.set("{t}own", "1");
   await redis.set("{t}short", "1", "PX", 20);
   await other.set("{t}theirs", "1");
-  await eventually(() => expect([...heard].sort()).toEqual(["{t}short", "{t}theirs"]));
+  await eventually(() => expect([...notified].sort()).toEqual(["{t}short", "{t}theirs"]));
 });
 
 it("tracks nothing in OPTIN mode unless requested", async () => {
@@ -110,7 +110,7 @@ it("tracks nothing in OPTIN mode unless requested", async () => {
   await redis.client("CACHING", "YES");
   await redis.get("{t}b");
   await other.mset("{t}a", "2", "{t}b", "2");
-  await eventually(() => expect(heard).toEqual(["{t}b"]));
+  await eventually(() => expect(notified).toEqual(["{t}b"]));
 });
 
 it("sends the invalidation for a client's own write before the reply", async () => {
@@ -119,14 +119,14 @@ it("sends the invalidation for a client's own write before the reply", async () 
   socket.on("data", (data) => {
     output += data.toString("latin1");
   });
-  const answered = async (request: string, end: RegExp): Promise<string> => {
+  const roundTrip = async (request: string, end: RegExp): Promise<string> => {
     output = "";
     socket.write(request);
     await eventually(() => expect(output).toMatch(end));
     return output;
   };
-  await answered("HELLO 3\r\n", /modules\r\n\*0\r\n/);
-  await answered("CLIENT TRACKING ON\r\n", /\+OK/);
+  await roundTrip("HELLO 3\r\n", /modules\r\n\*0\r\n/);
+  await roundTrip("CLIENT TRACKING ON\r\n", /\+OK/);
   const update = "invalidate\r\n*1\r\n$3\r\nown\r\n";
   for (const [change, end] of [
     ["SET own 2", /\+OK/],
@@ -134,8 +134,8 @@ it("sends the invalidation for a client's own write before the reply", async () 
     ["SADD own a", /:1/],
     ["EVAL \"return redis.call('DEL', KEYS[1])\" 1 own", /:1/],
   ] as const) {
-    await answered("GET own\r\nPING\r\n", /PONG/);
-    const text = await answered(`${change}\r\nPING last\r\n`, /last/);
+    await roundTrip("GET own\r\nPING\r\n", /PONG/);
+    const text = await roundTrip(`${change}\r\nPING last\r\n`, /last/);
     expect(text.slice(text.indexOf("invalidate")).startsWith(update)).toBe(true);
     expect(text.search(end)).toBeGreaterThan(text.indexOf(update));
   }
@@ -153,10 +153,10 @@ it.each(["true", "false"])("reports writes and deletion with near_allowed=%s", a
   await track();
   await redis.get("k");
   await writer.set("k", "2");
-  await eventually(() => expect(heard).toEqual(["k"]));
+  await eventually(() => expect(notified).toEqual(["k"]));
   await redis.get("k");
   await client.admin.deleteNamespace("tracked");
-  await eventually(() => expect(heard.length).toBeGreaterThan(1));
+  await eventually(() => expect(notified.length).toBeGreaterThan(1));
 });
 
 it("sends an invalidation to a blocked client, and again after its reply", async () => {

@@ -42,7 +42,7 @@ function catchUpExcept(world: World, full: string, oversizedShards: ReadonlySet<
         return false;
       const isFenced = world.state.nodes.get(member.node)?.state === "FENCED";
       const isAlive = world.nodes.get(member.node)?.alive === true;
-      return isAlive && !isFenced && !primary.wasToldToDrop(shard, member);
+      return isAlive && !isFenced && !primary.hasDropRequest(shard, member);
     });
     const isSame = inSync.length === shard.inSync.length;
     if (isSame && inSync.every((member) => hasMember(shard.inSync, member))) continue;

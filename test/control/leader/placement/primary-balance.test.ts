@@ -12,7 +12,7 @@ function serving(shards = 30): World {
   return world;
 }
 
-function led(world: World): number[] {
+function primaryCounts(world: World): number[] {
   return ["n1", "n2", "n3"].map(
     (name) => world.state.shards.filter(({ primary }) => primary?.node === name).length,
   );
@@ -21,15 +21,15 @@ function led(world: World): number[] {
 /** Pauses a node for longer than its lease, then resumes it. */
 function pause(world: World, name: string): void {
   const node = world.node(name);
-  [node.speaks, node.hears] = [false, false];
+  [node.canSend, node.canReceive] = [false, false];
   world.run(2500);
-  [node.speaks, node.hears] = [true, true];
+  [node.canSend, node.canReceive] = [true, true];
   world.run(1000);
 }
 
 function handOver(world: World, shard: number, to: string, relieves?: boolean): void {
-  const asked = { shard: shard as ShardId, to: nodeId(to), reason: "asked", relieves };
-  expect(world.commit({ kind: "hand-over-shard", ...asked }).ok).toBe(true);
+  const request = { shard: shard as ShardId, to: nodeId(to), reason: "asked", relieves };
+  expect(world.commit({ kind: "hand-over-shard", ...request }).ok).toBe(true);
   world.run(1000, () => world.shard(shard).primary?.node === to);
   expect(world.shard(shard).primary?.node).toBe(to);
 }
@@ -45,10 +45,10 @@ describe("the primary role", () => {
   it("returns to a node after a stall, using only handovers", () => {
     const world = serving();
     pause(world, "n2");
-    expect(led(world)[1]).toBe(0);
+    expect(primaryCounts(world)[1]).toBe(0);
     const from = world.now;
     world.run(30_000);
-    expect(led(world)).toEqual([10, 10, 10]);
+    expect(primaryCounts(world)).toEqual([10, 10, 10]);
     expect(world.commands("failover", from)).toEqual([]);
     expect(world.commands("change-copies", from)).toEqual([]);
   });
@@ -56,13 +56,13 @@ describe("the primary role", () => {
   it("moves one shard at a time", () => {
     const world = serving();
     pause(world, "n2");
-    let most = 0;
+    let peak = 0;
     world.run(30_000, () => {
       const inFlight = world.state.shards.filter(({ pendingOp }) => pendingOp !== undefined);
-      most = Math.max(most, inFlight.length);
+      peak = Math.max(peak, inFlight.length);
       return false;
     });
-    expect(most).toBe(1);
+    expect(peak).toBe(1);
   });
 
   it("returns to a flapping node with increasing delay", () => {
@@ -70,7 +70,7 @@ describe("the primary role", () => {
     const waits = [1, 2, 3].map(() => {
       pause(world, "n2");
       const from = world.now;
-      world.run(60_000, () => led(world)[1] !== 0);
+      world.run(60_000, () => primaryCounts(world)[1] !== 0);
       return world.now - from;
     });
     expect(waits[1]).toBeGreaterThan(1.5 * (waits[0] ?? 0));
@@ -80,13 +80,13 @@ describe("the primary role", () => {
   it.each([undefined, true])("stays where it was deliberately moved (offload: %s)", (relieves) => {
     const world = serving();
     handAllOver(world, "n2", "n3", relieves);
-    const wanted = led(world);
-    expect(wanted[1]).toBe(0);
+    const expected = primaryCounts(world);
+    expect(expected[1]).toBe(0);
     world.run(60_000);
-    expect(led(world)).toEqual(wanted);
+    expect(primaryCounts(world)).toEqual(expected);
     world.lead();
     world.run(60_000);
-    expect(led(world)).toEqual(wanted);
+    expect(primaryCounts(world)).toEqual(expected);
   });
 
   it.each([4, 10])("counts %i manual handovers towards a returned node's share", (count) => {
@@ -95,7 +95,7 @@ describe("the primary role", () => {
     pause(world, "n2");
     for (const { id } of own.slice(0, count)) handOver(world, id, "n2");
     world.run(30_000);
-    expect(led(world)).toEqual([10, 10, 10]);
+    expect(primaryCounts(world)).toEqual([10, 10, 10]);
   });
 
   it("is rebalanced once the placement request is withdrawn", () => {
@@ -111,6 +111,6 @@ describe("the primary role", () => {
     const world = World.serving({ shards: 30, settings });
     pause(world, "n2");
     world.run(60_000);
-    expect(led(world)[1]).toBe(0);
+    expect(primaryCounts(world)[1]).toBe(0);
   });
 });

@@ -2,7 +2,7 @@
 // their results.
 
 /** The CPU time of this process, in milliseconds. */
-export function workedMs(): number {
+export function cpuMs(): number {
   const { user, system } = process.cpuUsage();
   return (user + system) / 1000;
 }

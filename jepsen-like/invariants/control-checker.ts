@@ -10,7 +10,7 @@ import { lastRenumbering } from "../../src/model/shard-map.js";
 import type { RunningNode, SimNode } from "../world/sim/sim-node.js";
 import { countCheck, demand, type InvariantName, Violation } from "./violation.js";
 
-export class ControlWatch {
+export class ControlChecker {
   /** The last state that each node's current process applied. */
   readonly #seen = new Map<NodeId, { readonly boots: number; readonly state: ControlState }>();
   readonly #hashes = new Map<number, number>();
@@ -41,7 +41,7 @@ export class ControlWatch {
     this.#requireSupportedVersion(node);
     if (before !== undefined) this.#requireStep(node.id, before, state);
     this.#checkHash(node.id, state);
-    this.#note(state);
+    this.#updateNewest(state);
   }
 
   /**
@@ -52,18 +52,18 @@ export class ControlWatch {
     const { state } = driver;
     if (state.appliedIndex <= this.#newest.appliedIndex) return;
     this.#checkHash(driver.self, state);
-    this.#note(state);
+    this.#updateNewest(state);
   }
 
   /** A release that cannot read an entry would skip it and compute a different state. */
   #requireSupportedVersion({ id, running }: SimNode): void {
-    const spoken = running?.driver.options.ports.transport.factsOf(id)?.versions;
+    const supported = running?.driver.options.ports.transport.factsOf(id)?.versions;
     const version = running?.driver.state.clusterVersion ?? 0;
-    if (spoken === undefined || version <= spoken.newest) return;
-    throw new Violation("I4", `${id} speaks version ${spoken.newest} and got one of ${version}`);
+    if (supported === undefined || version <= supported.newest) return;
+    throw new Violation("I4", `${id} speaks version ${supported.newest} and got one of ${version}`);
   }
 
-  #note(state: ControlState): void {
+  #updateNewest(state: ControlState): void {
     if (state.appliedIndex <= this.#newest.appliedIndex) return;
     const last = this.#newest;
     // Nodes share no objects, but equal hashes make it enough to check each node's own steps.
@@ -75,7 +75,7 @@ export class ControlWatch {
     // A state from a snapshot shares no object with the one before it.
     const restored = before.nodes !== after.nodes && before.namespaces !== after.namespaces;
     const broken = restored
-      ? (brokenState(after) ?? fallen(before, after))
+      ? (brokenState(after) ?? regression(before, after))
       : brokenInvariant(before, after);
     countCheck("I6");
     countCheck("I12");
@@ -99,7 +99,7 @@ export class ControlWatch {
   }
 }
 
-function fallen(before: ControlState, after: ControlState): string | undefined {
+function regression(before: ControlState, after: ControlState): string | undefined {
   for (const old of before.shards) {
     const shard = after.shards[old.id];
     if (shard === undefined && lastRenumbering(after.shards) > old.epoch) continue;

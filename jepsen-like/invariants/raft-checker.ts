@@ -8,7 +8,7 @@ import { GroupChecker } from "./raft-group.js";
 import { type InvariantName, Violation } from "./violation.js";
 
 /** Watches the Raft group, and the new one that an operator starts after its loss. */
-export class RaftWatch {
+export class RaftChecker {
   #lost = new GroupChecker();
   #checker = this.#lost;
   /** The first term of the current group. */
@@ -34,13 +34,13 @@ export class RaftWatch {
       this.#lost.restarted(node.id);
     }
     const { driver } = running;
-    const isOfLost = driver.raftStatus().term < this.#firstTerm;
+    const inLostGroup = driver.raftStatus().term < this.#firstTerm;
     const view = {
       status: () => driver.raftStatus(),
       entryAt: (index: Parameters<typeof driver.raftEntry>[0]) => driver.raftEntry(index),
     };
     try {
-      (isOfLost ? this.#lost : this.#checker).check(node.id, view);
+      (inLostGroup ? this.#lost : this.#checker).check(node.id, view);
     } catch (error) {
       if (!(error instanceof AssertionError)) throw error;
       const named = /\bI\d+/.exec(error.message)?.[0] ?? "I3";

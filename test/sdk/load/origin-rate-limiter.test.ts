@@ -1,7 +1,7 @@
 // How fast clients load while they cannot reach the cache.
 import { expect, it } from "vitest";
 import { Random } from "../../../src/base/random.js";
-import { OriginRateLimiter } from "../../../src/sdk/load/origin-pace.js";
+import { OriginRateLimiter } from "../../../src/sdk/load/origin-rate-limiter.js";
 
 it("sums the nodes' reports and expires old ones", () => {
   const pace = new OriginRateLimiter(() => 0.5);

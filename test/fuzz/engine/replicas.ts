@@ -16,18 +16,18 @@ import { asReceived } from "../../cache/fast-path-forms.js";
 import { check, same } from "./check.js";
 import type { FuzzNode } from "./fuzz-node.js";
 
-type Copy = { readonly node: FuzzNode; readonly store: ShardStore };
-type Joining = Copy & { hash: number };
+type Replica = { readonly node: FuzzNode; readonly store: ShardStore };
+type Joining = Replica & { hash: number };
 
 const epochLength = 2 ** 32;
 
-export class Copies {
+export class Replicas {
   readonly #shard: ShardId;
   readonly #random: Random;
   /** Whether the backup sees acknowledgements immediately, and so never exceeds a budget. */
   readonly isPrompt: boolean;
-  #primary: Copy;
-  #backup: Copy;
+  #primary: Replica;
+  #backup: Replica;
   /** The node without a complete replica. */
   #spare: FuzzNode;
   #joining: Joining | undefined;
@@ -69,8 +69,8 @@ export class Copies {
 
   /** All replicas, including the third, which may be incomplete. */
   stores(): ShardStore[] {
-    const whole = [this.primary, this.backup];
-    return this.#joining === undefined ? whole : [...whole, this.#joining.store];
+    const complete = [this.primary, this.backup];
+    return this.#joining === undefined ? complete : [...complete, this.#joining.store];
   }
 
   /** Gives a record its sequence and applies it to every replica; returns the sequence. */
@@ -169,9 +169,9 @@ export class Copies {
     if (chunk.done && this.#random.chance(0.1)) this.compare();
   }
 
-  #drop(copy: Copy): void {
-    copy.node.engine.drop(this.#shard);
-    this.#spare = copy.node;
+  #drop(replica: Replica): void {
+    replica.node.engine.drop(this.#shard);
+    this.#spare = replica.node;
     this.#joining = undefined;
   }
 

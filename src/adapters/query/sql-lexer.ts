@@ -76,7 +76,7 @@ export type Classification = {
 const classifications = new TextMap((text): Classification => {
   const calls = unknownCallsIn(text);
   const writes = mayWrite(text);
-  const isQuery = !writes && /^[\s(]*(?:select|with|values|table)\b/i.test(wordsOf(text));
+  const isQuery = !writes && /^[\s(]*(?:select|with|values|table)\b/i.test(stripQuoted(text));
   const byCalls = calls.length > 0 ? { tables: [], calls } : undefined;
   return {
     isQuery,
@@ -108,14 +108,14 @@ const dmlTarget = new RegExp(
 /** The table of a plain INSERT, UPDATE or DELETE. */
 function targetOf(text: string): string[] | undefined {
   const [, name] = dmlTarget.exec(withoutComments(text)) ?? [];
-  return name === undefined || /;\s*\S/.test(wordsOf(text)) ? undefined : [identifierOf(name)];
+  return name === undefined || /;\s*\S/.test(stripQuoted(text)) ? undefined : [identifierOf(name)];
 }
 
 /** See {@link Write.redefines}. */
 function redefinedBy(text: string): Write["redefines"] {
   const isBlock = isDoBlock(text);
   const start = isBlock ? String.raw`\b` : String.raw`(?:^|;)\s*`;
-  const words = isBlock ? text : wordsOf(text);
+  const words = isBlock ? text : stripQuoted(text);
   const has = (command: string): boolean => new RegExp(start + command, "i").test(words);
   if (has(String.raw`alter\s+(?:type|schema)\b[^;]*\brename\b`)) return "any";
   if (!has(String.raw`(?:alter|drop|truncate|create\s+(?:or|policy))\b`)) return undefined;
@@ -185,7 +185,7 @@ function unknownCallsIn(text: string): string[] {
 }
 
 function isDoBlock(text: string): boolean {
-  return /\bdo\b/i.test(text) && /(?:^|;)\s*do\b/i.test(wordsOf(text));
+  return /\bdo\b/i.test(text) && /(?:^|;)\s*do\b/i.test(stripQuoted(text));
 }
 
 /** The first of these functions that may return a different result for the same rows. */
@@ -197,7 +197,7 @@ export function firstVolatile(calls: readonly string[]): string | undefined {
 export function volatileReason(text: string): string | undefined {
   const call = firstVolatile(callsIn(text));
   if (call !== undefined) return `it calls ${call}`;
-  const [words] = volatileKeywords.exec(wordsOf(text)) ?? [];
+  const [words] = volatileKeywords.exec(stripQuoted(text)) ?? [];
   if (words !== undefined) return /^for/i.test(words) ? "it locks rows" : `it contains ${words}`;
   const literals = [...text.matchAll(tokens)].flatMap(({ groups }) => groups?.["literal"] ?? []);
   const relativeTime = literals.find((literal) =>
@@ -207,14 +207,14 @@ export function volatileReason(text: string): string | undefined {
 }
 
 /** A statement without its literals, quoted names and comments: a column may be called `update`. */
-function wordsOf(text: string): string {
+function stripQuoted(text: string): string {
   return text.replace(tokens, (token) => (/^(?:e?'|["$/-])/i.test(token) ? " " : token));
 }
 
 /** Whether a statement may change rows or tables, judging by its text alone. */
 export function mayWrite(text: string): boolean {
   // Locking rows does not modify them.
-  const words = wordsOf(text).replace(/\bfor\s+(?:no\s+key\s+)?update\b/gi, "");
+  const words = stripQuoted(text).replace(/\bfor\s+(?:no\s+key\s+)?update\b/gi, "");
   if (!/^[\s(]*(?:select|with|values|table|show)\b/i.test(words)) {
     const control = /^\s*(?:begin|start|commit|end|rollback|savepoint|release|(?:re)?set)\b/i;
     return !control.test(words) || /;\s*\S/.test(words);
@@ -230,7 +230,7 @@ export function beginsTransaction(text: string): boolean {
 export function endsWithCommit(text: string): boolean {
   const commit = /(?:^|;)\s*(?:commit|end)(?:\s+(?:work|transaction))?[\s;]*$/i;
   if (!/\b(?:commit|end)\b/i.test(text)) return false;
-  return commit.test(wordsOf(text).replace(/\bbegin\s+atomic\b.*\bend\b/is, ""));
+  return commit.test(stripQuoted(text).replace(/\bbegin\s+atomic\b.*\bend\b/is, ""));
 }
 
 /** Settings for limits, planning, durability and logging, which cannot change a query's rows. */
@@ -257,7 +257,7 @@ function withoutNeutralSettings(text: string): string {
 export function changesSettings(statement: string, isInTransaction: boolean): boolean {
   if (!/set|discard|temp/i.test(statement)) return false;
   const text = withoutNeutralSettings(statement);
-  const words = wordsOf(text);
+  const words = stripQuoted(text);
   const isSet = /(?:^|;)\s*(?:set\s+(?!\s|local\b|transaction\b|constraints\b)|reset\b|discard\b)/i;
   if (isSet.test(words)) return true;
   // A temporary table shadows any other table with the same name.

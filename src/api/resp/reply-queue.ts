@@ -7,12 +7,12 @@ import type { ReplyWriter, RespVersion } from "../../resp/reply-writer.js";
 import type { Call } from "./command-stats.js";
 
 /** An entry in the reply queue. It has no reply while its request is running. */
-export type Due = {
+export type ReplyEntry = {
   reply: Reply | undefined;
   /** Bytes of the running request, and then of its reply. */
   bytes: number;
   /** Whether CLIENT REPLY has suppressed the reply. */
-  readonly isUnwanted: boolean;
+  readonly isSuppressed: boolean;
   /** The client's protocol version at the time of the request. */
   readonly version: RespVersion;
   /** The command to record in the statistics when its reply is ready. */
@@ -28,14 +28,14 @@ const invalidationDelayMs = 100;
 /** How much of a long reply to write. */
 type Portion = "all" | "part" | "none";
 
-export class RepliesDue {
-  #all: Due[] = [];
+export class ReplyQueue {
+  #entries: ReplyEntry[] = [];
   #bytes = 0;
   /** The rest of the first reply, once a part of it has been written. */
   #rest: Generator<undefined> | undefined;
   #isYielding = false;
   /** Invalidations that the timer has not checked yet. */
-  #delayed: Set<Due> | undefined;
+  #delayed: Set<ReplyEntry> | undefined;
   readonly #wake: () => void;
 
   /** @param wake called when there is more to write */
@@ -44,7 +44,7 @@ export class RepliesDue {
   }
 
   get length(): number {
-    return this.#all.length;
+    return this.#entries.length;
   }
 
   /** The size of running requests and of the replies queued behind them. */
@@ -53,27 +53,27 @@ export class RepliesDue {
   }
 
   /** Whether the entry is at the head of the queue. */
-  isFirst(due: Due): boolean {
-    return this.#all[0] === due;
+  isFirst(entry: ReplyEntry): boolean {
+    return this.#entries[0] === entry;
   }
 
-  isLast(due: Due): boolean {
-    return this.#all.at(-1) === due;
+  isLast(entry: ReplyEntry): boolean {
+    return this.#entries.at(-1) === entry;
   }
 
   /** Reserves a reply position for a request of this size. */
-  open(bytes: number, isUnwanted: boolean, version: RespVersion): Due {
-    const due: Due = { reply: undefined, bytes, isUnwanted, version, call: undefined };
-    this.#all.push(due);
+  open(bytes: number, isSuppressed: boolean, version: RespVersion): ReplyEntry {
+    const entry: ReplyEntry = { reply: undefined, bytes, isSuppressed, version, call: undefined };
+    this.#entries.push(entry);
     this.#bytes += bytes;
-    return due;
+    return entry;
   }
 
-  complete(due: Due, reply: Reply): void {
+  complete(entry: ReplyEntry, reply: Reply): void {
     const bytes = bytesOf(reply);
-    this.#bytes += bytes - due.bytes;
-    due.bytes = bytes;
-    due.reply = reply;
+    this.#bytes += bytes - entry.bytes;
+    entry.bytes = bytes;
+    entry.reply = reply;
   }
 
   push(reply: Reply, version: RespVersion): void {
@@ -85,13 +85,13 @@ export class RepliesDue {
    * are slow, a duplicate is sent ahead of them, which is always safe.
    */
   pushInvalidation(message: Reply, version: RespVersion): void {
-    const due = this.open(0, false, version);
-    this.complete(due, message);
+    const entry = this.open(0, false, version);
+    this.complete(entry, message);
     if (this.#delayed === undefined) {
       this.#delayed = new Set();
       setTimeout(() => this.#duplicateDelayed(), invalidationDelayMs).unref();
     }
-    this.#delayed.add(due);
+    this.#delayed.add(entry);
   }
 
   #duplicateDelayed(): void {
@@ -99,39 +99,40 @@ export class RepliesDue {
     this.#delayed = undefined;
     const running = this.firstPending();
     if (running === undefined) return;
-    const behind = this.#all.splice(this.#all.indexOf(running));
-    for (const due of behind) if (delayed?.has(due)) this.push(due.reply ?? null, running.version);
-    this.#all = this.#all.concat(behind);
+    const behind = this.#entries.splice(this.#entries.indexOf(running));
+    for (const entry of behind)
+      if (delayed?.has(entry)) this.push(entry.reply ?? null, running.version);
+    this.#entries = this.#entries.concat(behind);
     this.#wake();
   }
 
   /** Reserves a position ahead of another reply. */
-  openBefore(before: Due, call?: Call): Due {
-    const due: Due = {
+  openBefore(before: ReplyEntry, call?: Call): ReplyEntry {
+    const entry: ReplyEntry = {
       reply: undefined,
       bytes: 0,
-      isUnwanted: false,
+      isSuppressed: false,
       version: before.version,
       call,
     };
-    this.#all.splice(this.#all.lastIndexOf(before), 0, due);
-    return due;
+    this.#entries.splice(this.#entries.lastIndexOf(before), 0, entry);
+    return entry;
   }
 
   /** Writes replies up to the first that is still pending. */
   write(writer: ReplyWriter, portion: Portion): void {
-    if (this.#all.length === 0) return;
+    if (this.#entries.length === 0) return;
     let written = 0;
-    for (const { reply, bytes, isUnwanted, version } of this.#all) {
+    for (const { reply, bytes, isSuppressed, version } of this.#entries) {
       if (reply === undefined) break;
       writer.version = version;
-      if (!isUnwanted && bytes <= partBytes) writer.reply(reply);
-      else if (!isUnwanted && !this.#writeLong(writer, reply, portion)) break;
+      if (!isSuppressed && bytes <= partBytes) writer.reply(reply);
+      else if (!isSuppressed && !this.#writeLong(writer, reply, portion)) break;
       this.#bytes -= bytes;
       written++;
     }
-    if (written === this.#all.length) this.#all = [];
-    else if (written > 0) this.#all.splice(0, written);
+    if (written === this.#entries.length) this.#entries = [];
+    else if (written > 0) this.#entries.splice(0, written);
   }
 
   /** Returns whether the reply is complete. */
@@ -151,14 +152,14 @@ export class RepliesDue {
     return true;
   }
 
-  firstPending(): Due | undefined {
-    return this.#all.find(({ reply }) => reply === undefined);
+  firstPending(): ReplyEntry | undefined {
+    return this.#entries.find(({ reply }) => reply === undefined);
   }
 
   /** Drops the ready replies at the head of the queue. */
   discard(): void {
-    const pending = this.#all.findIndex(({ reply }) => reply === undefined);
-    const ready = this.#all.splice(0, pending < 0 ? this.#all.length : pending);
+    const pending = this.#entries.findIndex(({ reply }) => reply === undefined);
+    const ready = this.#entries.splice(0, pending < 0 ? this.#entries.length : pending);
     for (const { bytes } of ready) this.#bytes -= bytes;
     this.#rest = undefined;
   }

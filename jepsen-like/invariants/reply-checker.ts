@@ -4,15 +4,15 @@
 
 import { type DataReply, isRead } from "../../src/model/data-request.js";
 import type { Shard } from "../../src/model/shard-map.js";
-import type { Attempt, Question } from "../world/sim/sim-listener.js";
+import type { Attempt, SimRequest } from "../world/sim/sim-listener.js";
 import type { RunningNode, SimNode } from "../world/sim/sim-node.js";
-import type { ControlWatch } from "./control-watch.js";
+import type { ControlChecker } from "./control-checker.js";
 import type { RecordLedger } from "./record-ledger.js";
 import { demand } from "./violation.js";
 
-export class ReplyWatch {
+export class ReplyChecker {
   readonly #ledger: RecordLedger;
-  readonly #control: ControlWatch;
+  readonly #control: ControlChecker;
   readonly #nodes: ReadonlyMap<string, SimNode>;
   /** Whether a namespace's plain writes are in-sync. */
   readonly #isInsync: (namespace: string) => boolean;
@@ -22,7 +22,7 @@ export class ReplyWatch {
 
   constructor(options: {
     readonly ledger: RecordLedger;
-    readonly control: ControlWatch;
+    readonly control: ControlChecker;
     readonly nodes: ReadonlyMap<string, SimNode>;
     readonly isInsync: (namespace: string) => boolean;
   }) {
@@ -47,7 +47,7 @@ export class ReplyWatch {
   }
 
   /** Checks a response as it leaves a node. */
-  answered(node: RunningNode, query: Question, attempt: Attempt): void {
+  checkResponse(node: RunningNode, query: SimRequest, attempt: Attempt): void {
     if (attempt.kind === "receipt" && attempt.complete) {
       for (const { shard, epoch, sequence } of attempt.parts) {
         this.#ledger.acked({ shard, epoch, sequence, insync: true });
@@ -75,7 +75,7 @@ export class ReplyWatch {
     if (request.kind !== "get" || isLinearizable) this.#checkPrimary(node, reply);
   }
 
-  #repliesInsync(request: Extract<Question, { kind: "data" }>["request"]): boolean {
+  #repliesInsync(request: Extract<SimRequest, { kind: "data" }>["request"]): boolean {
     if (request.kind === "delete") return true;
     if (isRead(request) || !("writeConcern" in request)) return false;
     return (
@@ -85,10 +85,10 @@ export class ReplyWatch {
   }
 
   /** I11: every in-sync member has the records that an in-sync reply reveals. */
-  #requireReplicated(answering: RunningNode, reply: DataReply, sequence: number): void {
+  #requireReplicated(responder: RunningNode, reply: DataReply, sequence: number): void {
     const { shard, epoch } = reply.fence;
     const { newest } = this.#control;
-    const { state } = answering.driver;
+    const { state } = responder.driver;
     // `newest` does not include what the responding node applied in this step.
     const record = (state.appliedIndex > newest.appliedIndex ? state : newest).shards[shard];
     // In a newer epoch the committed set belongs to another primary; I10 covers that.
@@ -114,7 +114,7 @@ export class ReplyWatch {
     if (replica === undefined || record?.primary?.node !== node.driver.self) return;
     if (replica.replica.epoch() !== epoch) return;
     // A process that paused after it checked its lease may respond late: that is unavoidable.
-    const late = node.process.stoodStill;
+    const late = node.process.stalled;
     demand(late || node.process.observe(() => replica.hasLease()), "I7", () => {
       return `${node.driver.self} answers for shard ${shard} at epoch ${epoch} without a lease`;
     });

@@ -6,12 +6,12 @@ import type { ClusterVersion } from "../../model/cluster-version.js";
 import { limits } from "../../model/limits.js";
 import type { NamespaceConfig } from "../../model/namespace-config.js";
 import type { SlotOf } from "../../redis/commands/command.js";
-import { announcesCommands } from "../../redis/key-events.js";
+import { hasCommandEvents } from "../../redis/key-events.js";
 import type { ImportGate } from "../../service/import/import-gate.js";
 import type { OneSlots } from "../../service/one-slots.js";
 import type { Databases } from "./databases.js";
 
-export type Facts = {
+export type NamespaceMeta = {
   readonly name: string;
   readonly config: NamespaceConfig;
   readonly clusterVersion: ClusterVersion;
@@ -33,7 +33,7 @@ export type Facts = {
   readonly longScriptMs: number;
 };
 
-export type NamespaceFactsOptions = {
+export type NamespaceMetaOptions = {
   readonly state: () => ControlState;
   readonly databases: Pick<Databases, "configOf" | "isUnused">;
   readonly imports: Pick<ImportGate, "phaseOf" | "relays">;
@@ -46,34 +46,34 @@ const never = (): boolean => false;
 /** The longest script run time that still lets the request meet its deadline. */
 const longScriptMsMax = limits.defaultDeadlineMs / 2;
 
-export class NamespaceFacts {
-  readonly #options: NamespaceFactsOptions;
-  readonly #known = new Map<string, Facts>();
+export class NamespaceMetaCache {
+  readonly #options: NamespaceMetaOptions;
+  readonly #byName = new Map<string, NamespaceMeta>();
   #state: ControlState | undefined;
-  #last: Facts | undefined;
+  #last: NamespaceMeta | undefined;
 
-  constructor(options: NamespaceFactsOptions) {
+  constructor(options: NamespaceMetaOptions) {
     this.#options = options;
   }
 
   /** Valid until the end of the current turn. */
-  of(name: string): Facts {
+  of(name: string): NamespaceMeta {
     const state = this.#options.state();
     return state === this.#state && this.#last?.name === name
       ? this.#last
       : this.#find(name, state);
   }
 
-  #find(name: string, state: ControlState): Facts {
-    if (state !== this.#state) this.#known.clear();
+  #find(name: string, state: ControlState): NamespaceMeta {
+    if (state !== this.#state) this.#byName.clear();
     this.#state = state;
-    this.#last = this.#known.get(name) ?? this.#compute(name, state);
+    this.#last = this.#byName.get(name) ?? this.#compute(name, state);
     // Do not cache unknown names, since HTTP clients can send arbitrary ones.
-    if (state.namespaces.has(name)) this.#known.set(name, this.#last);
+    if (state.namespaces.has(name)) this.#byName.set(name, this.#last);
     return this.#last;
   }
 
-  #compute(name: string, { namespaces, clusterVersion, settings }: ControlState): Facts {
+  #compute(name: string, { namespaces, clusterVersion, settings }: ControlState): NamespaceMeta {
     const { databases, imports, slots, hasEventSubscribers } = this.#options;
     const record = namespaces.get(name);
     const config = databases.configOf(name);
@@ -90,7 +90,7 @@ export class NamespaceFacts {
       isRelayed: imports.relays(name),
       isImported: imports.phaseOf(name) !== undefined,
       isUnused: databases.isUnused(name),
-      emitsEvents: announcesCommands(config.keyspaceEvents) ? hasEventSubscribers : never,
+      emitsEvents: hasCommandEvents(config.keyspaceEvents) ? hasEventSubscribers : never,
       isSynced: config.durable && settings.journal === "synced",
       isReadNearby: record !== undefined && readModeOf(record) !== "linearizable",
       longScriptMs: tag === undefined ? 0 : longMs,

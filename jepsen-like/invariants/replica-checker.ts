@@ -7,7 +7,7 @@ import type { SimNode } from "../world/sim/sim-node.js";
 import { demand } from "./violation.js";
 
 /** A replica, and its digest once there is another to compare it with. */
-type Standing = { readonly node: string; readonly copy: ShardDriver; digest?: number };
+type Baseline = { readonly node: string; readonly copy: ShardDriver; digest?: number };
 
 /** A time at which nothing has expired yet, so that only records decide which items live. */
 const beforeAll = 0 as ShardTime;
@@ -19,7 +19,7 @@ export function checkReplicasEqual(nodes: Iterable<SimNode>, shardCount: number)
   );
   let compared = 0;
   for (let shard = 0; shard < shardCount; shard++) {
-    const byExtent = new Map<string, Standing>();
+    const byExtent = new Map<string, Baseline>();
     for (const { id, driver } of running) {
       const copy = driver.shard(shard as never);
       if (copy === undefined || !isSettled(copy)) continue;

@@ -12,7 +12,7 @@ type Reply = {
   readonly reply: GetReply;
   /** The request time on both clocks, since the monotonic clock may stop during suspension. */
   readonly requestedAt: Instant;
-  readonly askedWall: number;
+  readonly sentWall: number;
 };
 
 /** A safety margin for clock drift. */
@@ -20,7 +20,7 @@ const driftShare = 0.98;
 /** Longer keys are not cached: hot keys are short, and hex encoding doubles their size. */
 const keyBytesMax = 1024;
 
-export class RememberedReads {
+export class HotReadCache {
   readonly #clock: Clock;
   /** Responses by namespace and key, oldest first. */
   readonly #responses = new Map<string, Reply>();
@@ -35,12 +35,12 @@ export class RememberedReads {
     const allowed = allowedMs(request);
     if (this.#responses.size === 0 || allowed === undefined || request.near) return undefined;
     if (shard.primary === undefined || shard.primary.node === self) return undefined;
-    const response = this.#responses.get(nameOf(request));
+    const response = this.#responses.get(cacheKeyOf(request));
     if (response === undefined || response.reply.fence.epoch !== shard.epoch) return undefined;
-    const { reply, requestedAt, askedWall } = response;
+    const { reply, requestedAt, sentWall } = response;
     // The client may have written the key since.
     if ((request.atLeast ?? 0) > reply.fence.sequence) return undefined;
-    const age = Math.max(this.#clock.now() - requestedAt, this.#clock.wall() - askedWall);
+    const age = Math.max(this.#clock.now() - requestedAt, this.#clock.wall() - sentWall);
     const { ttlMs } = reply;
     // ⚑ remembered-is-recent
     if (age > allowed || (ttlMs !== undefined && age >= ttlMs)) return undefined;
@@ -54,22 +54,22 @@ export class RememberedReads {
   }
 
   /** Caches the primary's response. @param requested timestamps taken before the request */
-  note(request: GetRequest, reply: GetReply, requested: Omit<Reply, "reply">): void {
+  store(request: GetRequest, reply: GetReply, requested: Omit<Reply, "reply">): void {
     if (allowedMs(request) === undefined || reply.servedBy.role !== "primary") return;
     if (reply.status !== "HIT" || request.key.length > keyBytesMax) return;
-    const name = nameOf(request);
-    this.#forget(name);
+    const name = cacheKeyOf(request);
+    this.#evict(name);
     this.#responses.set(name, { reply: { ...reply, near: undefined }, ...requested });
     this.#bytes += reply.value.length;
     const { rememberedReadsMax, rememberedReadBytesMax } = limits;
     for (const oldest of this.#responses.keys()) {
       const isFull = this.#responses.size > rememberedReadsMax;
       if (!isFull && this.#bytes <= rememberedReadBytesMax) break;
-      this.#forget(oldest);
+      this.#evict(oldest);
     }
   }
 
-  #forget(name: string): void {
+  #evict(name: string): void {
     const response = this.#responses.get(name);
     if (response === undefined) return;
     this.#responses.delete(name);
@@ -83,6 +83,6 @@ function allowedMs({ readMode, maxStalenessMs }: GetRequest): number | undefined
   return maxStalenessMs * driftShare;
 }
 
-function nameOf({ namespace, key }: GetRequest): string {
+function cacheKeyOf({ namespace, key }: GetRequest): string {
   return `${toHex(key)} ${namespace}`;
 }

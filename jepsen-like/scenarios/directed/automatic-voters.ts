@@ -36,7 +36,7 @@ const grown: Directed = {
 };
 
 /** A voter that an operator demoted is not promoted again, even by another leader. */
-const byHand: Directed = {
+const manual: Directed = {
   name: "voters-chosen-by-operators-stay",
   rule: "§3 R11",
   knobs,
@@ -59,7 +59,7 @@ const byHand: Directed = {
   },
 };
 
-function answers(stage: Stage): boolean {
+function isServing(stage: Stage): boolean {
   const leader = stage.cluster.leader();
   return leader?.running !== undefined && stage.others().some((one) => stage.serves(one, 0));
 }
@@ -83,7 +83,7 @@ const shrunk: Directed = {
     stage.demand(voters(stage).length === 5, "I22", "a short absence removed a voter");
     stage.eventually("three voters", () => voters(stage).length === 3);
     stage.kill(three);
-    stage.eventually("a leader and a shard that serves", () => answers(stage));
+    stage.eventually("a leader and a shard that serves", () => isServing(stage));
     stage.set(stage.keyIn(0), { at: stage.others(one, two, three) });
   },
 };
@@ -101,7 +101,7 @@ function stopThreeVoters(stage: Stage, prepare?: (node: SimNode) => void): reado
     stage.until(`the end of ${node.id}`, () => node.running === undefined);
   }
   stage.runFor(1000);
-  stage.eventually("a leader and a shard that serves", () => answers(stage));
+  stage.eventually("a leader and a shard that serves", () => isServing(stage));
   stage.set(stage.keyIn(0), { at: stage.others(...leaving) });
   return leaving;
 }
@@ -149,14 +149,14 @@ const crowded: Directed = {
     });
     stage.runFor(1000);
     for (const node of first) stage.kill(node);
-    stage.eventually("a leader and a shard that serves", () => answers(stage));
+    stage.eventually("a leader and a shard that serves", () => isServing(stage));
   },
 };
 
-export const voterCareScenarios: readonly Directed[] = [
+export const automaticVoterScenarios: readonly Directed[] = [
   crowded,
   grown,
-  byHand,
+  manual,
   shrunk,
   quickStops,
   drainedStops,

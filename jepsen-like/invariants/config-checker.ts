@@ -1,17 +1,17 @@
 // Checks that once a change of namespace settings is reported as effective, no primary responds
 // under the older settings (invariant I17). Each response is checked as it leaves its node.
 
-import type { Attempt, Question } from "../world/sim/sim-listener.js";
+import type { Attempt, SimRequest } from "../world/sim/sim-listener.js";
 import type { RunningNode } from "../world/sim/sim-node.js";
-import type { ControlWatch } from "./control-watch.js";
+import type { ControlChecker } from "./control-checker.js";
 import { demand } from "./violation.js";
 
 /** Watches the configs under which primaries reply. */
-export class ConfigWatch {
-  readonly #control: ControlWatch;
+export class ConfigChecker {
+  readonly #control: ControlChecker;
   #repliesUnderChange = 0;
 
-  constructor(control: ControlWatch) {
+  constructor(control: ControlChecker) {
     this.#control = control;
   }
 
@@ -21,7 +21,7 @@ export class ConfigWatch {
   }
 
   /** Checks a response as it leaves a node. */
-  answered(node: RunningNode, query: Question, attempt: Attempt): void {
+  checkResponse(node: RunningNode, query: SimRequest, attempt: Attempt): void {
     if (attempt.kind !== "reply" || query.kind !== "data") return;
     const { request } = query;
     if (request.kind === "get" && (request.readMode ?? "linearizable") !== "linearizable") return;
@@ -35,7 +35,7 @@ export class ConfigWatch {
     if (committed === undefined || running === undefined || running.id !== committed.id) return;
     if (committed.effectiveVersion < committed.version) this.#repliesUnderChange++;
     // A process that paused after it checked its lease may respond late: that is unavoidable.
-    if (node.process.stoodStill) return;
+    if (node.process.stalled) return;
     demand(running.version >= committed.effectiveVersion, "I17", () => {
       const runs = `${request.namespace} at version ${running.version}`;
       const who = `${node.driver.self} answers for shard ${shard} (epoch ${epoch})`;

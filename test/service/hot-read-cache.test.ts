@@ -6,16 +6,16 @@ import type { GetReply, GetRequest } from "../../src/model/data-request.js";
 import type { Sequence } from "../../src/model/ids.js";
 import { limits } from "../../src/model/limits.js";
 import type { Shard } from "../../src/model/shard-map.js";
-import { RememberedReads } from "../../src/service/remembered-reads.js";
+import { HotReadCache } from "../../src/service/hot-read-cache.js";
 
 let now: number;
 let wall: number;
-let reads: RememberedReads;
+let reads: HotReadCache;
 
 beforeEach(() => {
   now = 1000;
   wall = 50_000;
-  reads = new RememberedReads({ now: () => now as Instant, wall: () => wall });
+  reads = new HotReadCache({ now: () => now as Instant, wall: () => wall });
 });
 
 const shard = { id: 1, epoch: 7, primary: { node: "n1", incarnation: 1 } } as unknown as Shard;
@@ -40,12 +40,12 @@ function replyOf(more: Partial<GetReply> = {}): GetReply {
   } as GetReply;
 }
 
-function log(request = read(), reply = replyOf()): void {
-  reads.note(request, reply, { requestedAt: now as Instant, askedWall: wall });
+function remember(request = read(), reply = replyOf()): void {
+  reads.store(request, reply, { requestedAt: now as Instant, sentWall: wall });
 }
 
 it("serves a cached response within the staleness bound and the item's TTL", () => {
-  log();
+  remember();
   now += 200;
   wall += 200;
   const remembered = reads.find(read(), shard, "n2");
@@ -57,13 +57,13 @@ it("serves a cached response within the staleness bound and the item's TTL", () 
 });
 
 it("counts time during which the machine was suspended", () => {
-  log(read(), replyOf({ ttlMs: undefined }));
+  remember(read(), replyOf({ ttlMs: undefined }));
   wall += 600;
   expect(reads.find(read(), shard, "n2")).toBeUndefined();
 });
 
 it("is bypassed for linearizable and near cache reads, own writes and another epoch", () => {
-  log();
+  remember();
   expect(reads.find(read(), shard, "n2")).toBeDefined();
   expect(reads.find(read({ readMode: "linearizable" }), shard, "n2")).toBeUndefined();
   expect(reads.find(read({ near: true }), shard, "n2")).toBeUndefined();
@@ -73,7 +73,7 @@ it("is bypassed for linearizable and near cache reads, own writes and another ep
 });
 
 it("is bounded and evicts the oldest response", () => {
-  for (let at = 0; at <= limits.rememberedReadsMax; at++) log(read({}, `k${at}`));
+  for (let at = 0; at <= limits.rememberedReadsMax; at++) remember(read({}, `k${at}`));
   expect(reads.find(read({}, "k0"), shard, "n2")).toBeUndefined();
   expect(reads.find(read({}, "k1"), shard, "n2")).toBeDefined();
 });

@@ -5,19 +5,19 @@ import { connect as connectPlainly } from "node:net";
 import { type ConnectionOptions, connect } from "node:tls";
 import { Random } from "../../../src/base/random.js";
 import { redisPipeline } from "./redis-samples.js";
-import { frameStream, grpcCall, httpRequest, mistaken } from "./samples.js";
+import { frameStream, grpcCall, httpRequest, mutate } from "./samples.js";
 
 /** The response timeout. Most malformed requests get no response. */
 const timeoutMs = 15;
 /** The number of concurrent callers. */
-const atOnce = 16;
+const concurrency = 16;
 
-type Visit = {
+type Attempt = {
   readonly port: number;
   readonly tls: ConnectionOptions | undefined;
   readonly bytes: Buffer;
   /** Stays connected for longer, and never reads its responses. */
-  readonly isDeaf?: boolean;
+  readonly neverReads?: boolean;
 };
 
 /** The node under test. */
@@ -32,7 +32,7 @@ export type Target = {
 };
 
 /** Sends many malformed requests to a node, the same ones for the same seed. */
-export class Strangers {
+export class FuzzClients {
   readonly #random: Random;
   readonly #ports: { readonly grpc: number; readonly http: number };
   readonly #redis: Target["redis"];
@@ -48,52 +48,53 @@ export class Strangers {
   }
 
   /** Runs this many clients, some of them concurrently. */
-  async visit(count: number): Promise<void> {
-    const visits = Array.from({ length: count }, () => this.#next());
-    const come = async (): Promise<void> => {
-      for (let visit = visits.pop(); visit !== undefined; visit = visits.pop()) await pay(visit);
+  async run(count: number): Promise<void> {
+    const attempts = Array.from({ length: count }, () => this.#next());
+    const worker = async (): Promise<void> => {
+      for (let attempt = attempts.pop(); attempt !== undefined; attempt = attempts.pop())
+        await send(attempt);
     };
-    await Promise.all(Array.from({ length: atOnce }, come));
+    await Promise.all(Array.from({ length: concurrency }, worker));
   }
 
-  #next(): Visit {
+  #next(): Attempt {
     const random = this.#random;
-    if (this.#redis !== undefined && random.chance(0.5)) return this.#nextOfRedis(this.#redis);
+    if (this.#redis !== undefined && random.chance(0.5)) return this.#nextRedis(this.#redis);
     const isHttp = random.chance(0.2);
     const port = isHttp ? this.#ports.http : this.#ports.grpc;
     const sample = isHttp ? httpRequest : random.pick([grpcCall, frameStream]);
-    const bytes = mistaken(random, sample(random));
+    const bytes = mutate(random, sample(random));
     if (random.chance(0.1)) return { port, tls: undefined, bytes };
     // A node certificate passes peer authentication, so the first peer message gets parsed.
-    const shown = random.chance(0.4) ? this.#node : {};
-    const tls = { ...shown, ...(isHttp ? {} : { ALPNProtocols: ["h2"] }) };
+    const credentials = random.chance(0.4) ? this.#node : {};
+    const tls = { ...credentials, ...(isHttp ? {} : { ALPNProtocols: ["h2"] }) };
     return { port, tls, bytes };
   }
 
-  #nextOfRedis({ ports, token }: NonNullable<Target["redis"]>): Visit {
+  #nextRedis({ ports, token }: NonNullable<Target["redis"]>): Attempt {
     const random = this.#random;
     const pipeline = redisPipeline(random, random.chance(0.8) ? token : undefined);
-    const bytes = random.chance(0.5) ? mistaken(random, pipeline) : pipeline;
+    const bytes = random.chance(0.5) ? mutate(random, pipeline) : pipeline;
     const tls = random.chance(0.05) ? undefined : {};
-    return { port: random.pick(ports), tls, bytes, isDeaf: random.chance(0.1) };
+    return { port: random.pick(ports), tls, bytes, neverReads: random.chance(0.1) };
   }
 }
 
-function pay({ port, tls, bytes, isDeaf = false }: Visit): Promise<void> {
+function send({ port, tls, bytes, neverReads = false }: Attempt): Promise<void> {
   return new Promise((resolve) => {
     const host = "127.0.0.1";
     const socket =
       tls === undefined
         ? connectPlainly(port, host)
         : connect({ ...tls, port, host, rejectUnauthorized: false });
-    const stayMs = isDeaf ? 20 * timeoutMs : timeoutMs;
-    const leave = (): void => void setTimeout(() => socket.destroy(), stayMs);
+    const lingerMs = neverReads ? 20 * timeoutMs : timeoutMs;
+    const disconnect = (): void => void setTimeout(() => socket.destroy(), lingerMs);
     socket.on("error", () => undefined);
     socket.on("close", () => resolve());
     socket.on("data", () => undefined);
     socket.once(tls === undefined ? "connect" : "secureConnect", () => {
-      if (isDeaf) socket.pause();
-      socket.write(bytes, leave);
+      if (neverReads) socket.pause();
+      socket.write(bytes, disconnect);
     });
     socket.setTimeout(5000, () => socket.destroy());
   });

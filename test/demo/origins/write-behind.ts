@@ -3,10 +3,10 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 import { CacheError } from "../../../src/sdk/index.js";
-import { say } from "../../support/command-line.js";
+import { log } from "../../support/command-line.js";
 import { countersName, type Scene } from "./scene.js";
 
-type LateCounters = {
+type WriteBehindResult = {
   /** Write transactions in the database, with and without the cache. */
   readonly transactions: number;
   readonly plain: number;
@@ -16,7 +16,7 @@ type LateCounters = {
 
 const increments = 20_000;
 const counters = 200;
-const atOnce = 64;
+const concurrency = 64;
 const caughtUpMsMax = 60_000;
 
 /** Runs `work` for each number up to `count`, with bounded concurrency. */
@@ -25,11 +25,11 @@ async function each(count: number, work: (at: number) => Promise<void>): Promise
   const run = async (): Promise<void> => {
     while (next < count) await work(next++);
   };
-  await Promise.all(Array.from({ length: atOnce }, run));
+  await Promise.all(Array.from({ length: concurrency }, run));
 }
 
 /** Only transactions that write are assigned IDs. */
-async function writtenSo(scene: Scene): Promise<number> {
+async function transactionCount(scene: Scene): Promise<number> {
   const [row] = await scene.postgres.sql<{ at: string }>(
     "SELECT pg_snapshot_xmax(pg_current_snapshot())::text AS at",
   );
@@ -41,10 +41,10 @@ async function sumOf(scene: Scene): Promise<number> {
   return Number(row?.sum ?? 0);
 }
 
-export async function lateCounters(scene: Scene): Promise<LateCounters> {
+export async function measureWriteBehind(scene: Scene): Promise<WriteBehindResult> {
   const { clients, cluster, postgres } = scene;
-  const before = await writtenSo(scene);
-  let [acknowledged, suspect] = [0, 0];
+  const before = await transactionCount(scene);
+  let [acknowledged, indeterminate] = [0, 0];
   const increment = async (at: number): Promise<void> => {
     const client = clients[at % clients.length] ?? cluster.client;
     for (;;) {
@@ -55,7 +55,7 @@ export async function lateCounters(scene: Scene): Promise<LateCounters> {
       } catch (error) {
         if (!(error instanceof CacheError)) throw error;
         if (error.outcome === "indeterminate") {
-          suspect++;
+          indeterminate++;
           return;
         }
         // While a node is replaced, there may be only one replica.
@@ -71,25 +71,27 @@ export async function lateCounters(scene: Scene): Promise<LateCounters> {
     await increment(at);
   });
   const seconds = (performance.now() - startedAt) / 1000;
-  const late = performance.now() + caughtUpMsMax;
-  while ((await sumOf(scene)) < acknowledged && performance.now() < late) await delay(100);
+  const deadline = performance.now() + caughtUpMsMax;
+  while ((await sumOf(scene)) < acknowledged && performance.now() < deadline) await delay(100);
   // Any duplicate would arrive within this time.
   await delay(1000);
   const sum = await sumOf(scene);
-  const transactions = (await writtenSo(scene)) - before;
-  const tooMany = sum - acknowledged - suspect;
+  const transactions = (await transactionCount(scene)) - before;
+  const tooMany = sum - acknowledged - indeterminate;
   const lost = Math.max(0, acknowledged - sum, tooMany);
-  say(`${acknowledged} increments in ${seconds.toFixed(1)} s, ${suspect} with an unknown end`);
+  log(
+    `${acknowledged} increments in ${seconds.toFixed(1)} s, ${indeterminate} with an unknown end`,
+  );
   await node.ended();
   node.start();
-  await cluster.untilWhole();
+  await cluster.untilHealthy();
   await postgres.sql("CREATE TABLE plain AS SELECT i AS id, 0 AS n FROM generate_series(0, 199) i");
   await postgres.sql("ALTER TABLE plain ADD PRIMARY KEY (id)");
-  const plainBefore = await writtenSo(scene);
+  const plainBefore = await transactionCount(scene);
   await each(acknowledged, async (at) => {
     await scene.rows.query("UPDATE plain SET n = n + 1 WHERE id = $1", [at % counters]);
   });
-  const plain = (await writtenSo(scene)) - plainBefore;
-  say(`${transactions} transactions instead of ${plain}, ${lost} increments lost`);
+  const plain = (await transactionCount(scene)) - plainBefore;
+  log(`${transactions} transactions instead of ${plain}, ${lost} increments lost`);
   return { transactions, plain, lost };
 }

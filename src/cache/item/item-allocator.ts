@@ -11,7 +11,7 @@ import { largeBytes } from "./large-items.js";
 import { headerBytes, type Pieces } from "./pieces.js";
 import { Reservations } from "./reservations.js";
 
-export class ItemRoom {
+export class ItemAllocator {
   /** Contents up to this size are stored in the slot. */
   readonly inlineMax: number;
   readonly #arena: Arena;
@@ -20,7 +20,7 @@ export class ItemRoom {
   #first: Handle = none;
   #content = 0;
   /** Reserved for the other items of a group. */
-  #more = new Reservations();
+  #group = new Reservations();
   /** Reserved for the items of earlier groups, which are stored later. */
   readonly #detached = new Set<Reservations>();
 
@@ -51,8 +51,8 @@ export class ItemRoom {
    */
   reserve(content: number): boolean {
     // Replacing an item of the same size leaves the reservation unchanged.
-    const isRetained = content === this.#content && this.#slot !== none;
-    if (isRetained && this.#more.isEmpty) return true;
+    const isReserved = content === this.#content && this.#slot !== none;
+    if (isReserved && this.#group.isEmpty) return true;
     this.release();
     this.#content = content;
     this.#slot = this.#allocateSlot(content);
@@ -72,31 +72,31 @@ export class ItemRoom {
       this.#arena.free(slot);
       return false;
     }
-    this.#more.add({ content, slot, first });
+    this.#group.add({ content, slot, first });
     return true;
   }
 
   /** See {@link Reservations.covers}. */
   covers(contents: Iterable<number>): boolean {
-    return this.#more.covers(contents);
+    return this.#group.covers(contents);
   }
 
   /** Detaches the current group's reservations, so that other writes cannot use or release them. */
   detach(): Reservations {
-    this.#detached.add(this.#more);
+    this.#detached.add(this.#group);
     return this.exchange(new Reservations());
   }
 
   /** Makes the next writes use these reservations, and returns those that they replace. */
   exchange(reserved: Reservations): Reservations {
-    const before = this.#more;
-    this.#more = reserved;
+    const before = this.#group;
+    this.#group = reserved;
     return before;
   }
 
   /** Whether writes use detached reservations now. */
   get usesDetached(): boolean {
-    return this.#detached.has(this.#more);
+    return this.#detached.has(this.#group);
   }
 
   releaseDetached(reserved: Reservations): void {
@@ -106,7 +106,7 @@ export class ItemRoom {
 
   /** Releases all reservations that are not detached. */
   release(): void {
-    this.#free(this.#more);
+    this.#free(this.#group);
     if (this.#slot !== none) this.#arena.free(this.#slot);
     this.#pieces.free(this.#first);
     this.#slot = none;
@@ -115,7 +115,7 @@ export class ItemRoom {
 
   /** Tracks a relocated slot. Returns whether it is the reserved slot, which holds no item yet. */
   onMoved(from: Handle, to: Handle): boolean {
-    if (this.#more.onMoved(from, to)) return true;
+    if (this.#group.onMoved(from, to)) return true;
     // ⚑ deferred-room-follows-moves
     for (const reserved of this.#detached) if (reserved.onMoved(from, to)) return true;
     if (from === this.#first) this.#first = to;
@@ -126,7 +126,7 @@ export class ItemRoom {
 
   /** A slot for contents of this size; {@link none} if out of memory. */
   takeSlot(content: number): Handle {
-    const retained = this.#more.isEmpty ? none : this.#more.take("slot", content);
+    const retained = this.#group.isEmpty ? none : this.#group.take("slot", content);
     if (retained !== none) return retained;
     if (this.#slot === none || content !== this.#content) return this.#allocateSlot(content);
     const slot = this.#slot;
@@ -136,7 +136,7 @@ export class ItemRoom {
 
   /** Pieces for contents that are too large for a slot; {@link none} if out of memory. */
   takePieces(content: number): Handle {
-    const retained = this.#more.take("first", content);
+    const retained = this.#group.take("first", content);
     if (retained !== none) return retained;
     if (this.#first === none || content !== this.#content) return this.#pieces.allocate(content);
     const first = this.#first;

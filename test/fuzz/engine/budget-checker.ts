@@ -6,19 +6,19 @@ import type { Evaluation, MutationRequest, ShardStore } from "../../../src/model
 import type { NamespaceStats } from "../../../src/model/statistics/namespace-stats.js";
 import { type Expected, type NaiveItem, naiveFootprint } from "../../cache/naive-shard.js";
 import { check, same } from "./check.js";
-import type { Copies } from "./copies.js";
 import type { FuzzModel, FuzzNamespace } from "./fuzz-model.js";
+import type { Replicas } from "./replicas.js";
 
 type Put = Omit<NaiveItem, "version">;
 
 /** Checks the effect of a set on a namespace's budget. */
-export class Judge {
+export class BudgetChecker {
   readonly #model: FuzzModel;
-  readonly #copies: Copies;
+  readonly #copies: Replicas;
   /** Each replica's namespace statistics before the last set. */
   readonly #before = new Map<ShardStore, NamespaceStats>();
 
-  constructor(model: FuzzModel, copies: Copies) {
+  constructor(model: FuzzModel, copies: Replicas) {
     this.#model = model;
     this.#copies = copies;
   }
@@ -60,11 +60,11 @@ export class Judge {
       items--;
     }
     // The model cannot know whether the replaced dead item was already freed.
-    const isSure = replaced !== undefined || !model.dead.has(nameOf(put.key));
+    const isExact = replaced !== undefined || !model.dead.has(nameOf(put.key));
     for (const record of victims) {
       if (record.kind !== "evict") throw new Error(`a ${record.kind} record before a set`);
       const isFull = bytes > namespace.shareBytes || items > itemsMax(namespace);
-      check("every eviction is necessary", isFull || !isSure);
+      check("every eviction is necessary", isFull || !isExact);
       const name = nameOf(text(record.key));
       const victim = model.alive.get(name) ?? model.dead.get(name);
       if (victim === undefined) throw new Error(`a victim does not exist: ${name}`);
@@ -85,8 +85,8 @@ export class Judge {
       const before = this.#before.get(store);
       const bytesMax = Math.max(namespace.shareBytes, before?.bytes ?? 0);
       check(`${stats.bytes} B fit ${bytesMax} B`, stats.bytes <= bytesMax);
-      const most = Math.max(itemsMax(namespace), before?.items ?? 0);
-      check("the item count is within the limit", stats.items <= most);
+      const limit = Math.max(itemsMax(namespace), before?.items ?? 0);
+      check("the item count is within the limit", stats.items <= limit);
     }
   }
 
@@ -98,7 +98,7 @@ export class Judge {
 }
 
 /** Compares an evaluation with the model, except for eviction victims. */
-export function judgeEvaluation(
+export function checkEvaluation(
   request: MutationRequest,
   evaluation: Evaluation,
   expected: Expected,
