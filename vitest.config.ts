@@ -1,7 +1,6 @@
-// How the tests run. There are two projects: tests that compute, and tests that wait for sockets,
-// timers and processes. Two workers for each core keep all cores busy. Test files share their
-// worker's process, so what a file changes there it puts back. The limits are far above what a test
-// needs: on a busy machine it may take twenty times as long.
+// Test configuration. One project has the CPU-bound tests, the other those that wait for sockets,
+// timers and processes. Files share their worker's process, and must restore any global state.
+// Timeouts are generous, since a test may take twenty times as long on a busy machine.
 //
 // `npm test` leaves out the long files, `npm run test:long` runs only those, and without a mode
 // (`npx vitest run FILE`) every file can be named.
@@ -10,7 +9,7 @@ import { configDefaults, defineConfig } from "vitest/config";
 import { BaseSequencer, type TestSpecification } from "vitest/node";
 import { importTypeScript, optimizeLate } from "./test/support/node-options.js";
 
-/** Files that pass however little of a processor they get. All others wait. */
+/** Files whose results do not depend on their share of the CPU. */
 const computingFiles = [
   "test/{base,cache,changes,control,driver,house,model}/**/*.test.ts",
   "test/{raft,replication,resp,service,wire}/**/*.test.ts",
@@ -19,10 +18,10 @@ const computingFiles = [
   "jepsen-like/**/*.test.ts",
 ];
 
-/** Files that take more than some ten seconds of a quiet machine, by what takes the time. */
+/** Files that take about ten seconds or more on an idle machine. */
 const longFiles = {
   waiting: [
-    // Clusters of real processes under faults, and programs of others beside them.
+    // Clusters of real processes under faults, and third-party programs.
     "test/integration/**/*.test.ts",
     "test/importer/**/*.test.ts",
     "test/deployment/releases.test.ts",
@@ -48,9 +47,10 @@ const longFiles = {
     "test/adapters/query/query-processes.test.ts",
   ],
   computing: [
-    // Many seeds of a simulation. Some with killed processes are in the short run.
-    "test/simulation/{swarm,negative,command,directed,mutants,pool,shrink,redis-clients}.test.ts",
+    // Many seeds of a simulation. Single scenarios with killed processes are in the short run.
+    "test/simulation/{swarm,kill,negative,command,directed,mutants,pool,shrink,redis-clients}.test.ts",
     "test/simulation/{disk,pause,partition,linearizability,change-time,budgets,clock-set-back}.test.ts",
+    "test/driver/idle-timing.test.ts",
     "jepsen-like/goldens/goldens.test.ts",
     "test/raft/random-network.test.ts",
     "test/replication/random-world.test.ts",
@@ -65,7 +65,7 @@ const longFiles = {
     "test/cache/budget/shared-budget.test.ts",
     "test/driver/shard/reclaimer.test.ts",
     // Compilers and bundlers.
-    "test/house/{bundlers,prepare,proto,rules}.test.ts",
+    "test/house/{bundlers,client-package,prepare,proto,rules}.test.ts",
   ],
 };
 
@@ -79,21 +79,17 @@ const shared = {
   experimental: { viteModuleRunner: false, nodeLoader: false },
 } as const;
 
-/** The simulated world makes much garbage that dies young. */
+/** The simulator allocates many short-lived objects. */
 const engineOptions = ["--max-semi-space-size=32"];
 const execArgv = [...engineOptions, optimizeLate, ...importTypeScript];
 
 const longestFiles =
-  /\/test\/(?:integration\/|compat\/stores|server\/local-cluster|simulation\/(?:live-|swarm|directed))/;
+  /\/test\/(?:integration\/|compat\/stores|server\/(?:local|node)|simulation\/(?:live-|swarm|directed))/;
 
-/**
- * Begins with the files that wait, and in each project with the longest, so that none of them is
- * left alone at the end. A project's files stay together: its workers end when another one's begin.
- */
-class WaitingFirst extends BaseSequencer {
+/** Starts the longest files first, so that none of them runs alone at the end. */
+class LongestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
-    const rankOf = ({ project, moduleId }: TestSpecification) =>
-      (project.name === "waiting" ? 0 : 2) + (longestFiles.test(moduleId) ? 0 : 1);
+    const rankOf = ({ moduleId }: TestSpecification) => (longestFiles.test(moduleId) ? 0 : 1);
     return (await super.sort(files)).sort((a, b) => rankOf(a) - rankOf(b));
   }
 }
@@ -113,13 +109,16 @@ export default defineConfig(({ mode }) => {
     ...shared,
     ...filesOf("computing", computingFiles, []),
     execArgv,
+    // Each further worker would load and optimize the same code again.
+    maxWorkers: availableParallelism(),
+    sequence: { groupOrder: 1 },
   };
   return {
     test: {
       projects: [{ test: waiting }, { test: computing }],
       // A long file's cluster fills a core by itself, and starved nodes fail over.
       maxWorkers: (mode === "long" ? 1 : 2) * availableParallelism(),
-      sequence: { sequencer: WaitingFirst },
+      sequence: { sequencer: LongestFirst },
       teardownTimeout: 60_000,
       // On Node.js 20, Vitest fails its own record of an import that ends together with a file.
       onUnhandledError: ({ message }) => !/rpc while "ensureModuleGraphEntry"/.test(message),

@@ -101,7 +101,9 @@ async function run(args: readonly string[]): Promise<void> {
   };
   requireAddressable(config.memoryBytes);
   guardAgainstGarbage(config.memoryBytes);
-  const running = await startNode(config, ended, () => readNodeFields(flags, process.cwd()));
+  const running = await startNode({ ...config, preallocates: true }, ended, () =>
+    readNodeFields(flags, process.cwd()),
+  );
   printStartup(config);
   if (running.node.lostVotes.includes(config.id)) {
     const why = "its store ID in --voters is wrong, or the data directory was replaced";

@@ -1,4 +1,5 @@
 // The immutable sorted map behaves like a native Map sorted by key, and versions share structure.
+import { equal } from "node:assert/strict";
 import fc from "fast-check";
 import "../model/fixed-seed.js";
 import { describe, expect, it } from "vitest";
@@ -21,13 +22,13 @@ describe("a sorted map", () => {
           if (isInsert) native.set(key, at);
           else native.delete(key);
           map = isInsert ? map.with(key, at) : map.without(key);
-          expect(map.get(key)).toBe(native.get(key));
-          expect(map.size).toBe(native.size);
+          equal(map.get(key), native.get(key));
+          equal(map.size, native.size);
           if (entries !== undefined) expect([...before]).toEqual(entries);
         }
         expect([...map]).toEqual(sorted(native));
         expect([...map.keys()]).toEqual(sorted(native).map(([key]) => key));
-        for (let key = 0; key <= 400; key++) expect(map.has(key)).toBe(native.has(key));
+        for (let key = 0; key <= 400; key++) equal(map.has(key), native.has(key));
         expect(map.parts.every(({ keys }) => keys.length > 0 && keys.length <= 64)).toBe(true);
       }),
     );

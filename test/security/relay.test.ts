@@ -7,7 +7,7 @@ import { relayHeader } from "../../src/wire/relay.js";
 import { eventually } from "../eventually.js";
 import { type ForwardedCluster, startForwardedCluster } from "../sdk/forwarded-cluster.js";
 import { startOneNode } from "../server/one-node.js";
-import { Authority, clientAs, type ClientAuth } from "./secure-node.js";
+import { Authority, type ClientAuth, clientAs } from "./secure-node.js";
 
 let authority: Authority;
 let cluster: ForwardedCluster;
@@ -36,7 +36,11 @@ afterAll(async () => {
 /**
  * The status of a subscription relayed to another node: OK, an error code, or text if unreachable.
  */
-function subscribe(credentials: ClientAuth, node: string, namespace: string): Promise<status | string> {
+function subscribe(
+  credentials: ClientAuth,
+  node: string,
+  namespace: string,
+): Promise<status | string> {
   const client = clientAs(entry, authority.ca, credentials);
   const headers = new Metadata();
   headers.set(relayHeader, node);

@@ -23,14 +23,22 @@ const services = [
 
 const protoFiles = ["cache/v1/cache.proto", "cache/v1/admin.proto", "cache/v1/peer.proto"];
 
+/** Shared by the nodes of a process, since parsing the files dominates a node's startup. */
+let reflection: ReflectionService | undefined;
+
 export function addReflection(server: Services): void {
+  reflection ??= loadReflection();
+  reflection.addToServer(server as Server);
+}
+
+function loadReflection(): ReflectionService {
   const includeDirs = [protoRoot(), dirname(healthProto)];
   const files = [...protoFiles, healthProto];
   const loaded = loadSync(files, { keepCase: true, longs: String, includeDirs });
   // Every message carries the descriptors of all files, and each would be decoded again.
   const first = Object.values(loaded).find((one) => "fileDescriptorProtos" in one) as Described;
   const all = { ...first, fileDescriptorProtos: first.fileDescriptorProtos.map(withEntryNames) };
-  new ReflectionService({ all }).addToServer(server as Server);
+  return new ReflectionService({ all });
 }
 
 /**

@@ -20,7 +20,7 @@ export type ArenaOptions = {
   /** Allocates zeroed memory, or returns undefined on failure. Defaults to the system allocator. */
   readonly allocate?: AllocateBuffer;
   /** Whether to reserve address space for the whole limit up front, as nodes do. Default: false. */
-  readonly isStocked?: boolean;
+  readonly preallocates?: boolean;
 };
 
 /** The addressable memory with the default page size, rounded down to GiB. */
@@ -53,7 +53,7 @@ export class Arena {
     const bitWords = pageBytes / slotBytesMin / 32;
     const bytesMax = options.bytesMax ?? Number.POSITIVE_INFINITY;
     this.#memory = new HeldMemory(bytesMax, options.allocate ?? allocateBuffer);
-    if (options.isStocked) this.#memory.preallocate(regionPagesMax * pageBytes);
+    if (options.preallocates) this.#memory.preallocate(regionPagesMax * pageBytes);
     this.#regions = new Regions(this.#memory, pageBytes, bitWords);
     this.#pages = new SlotPages(this.#regions, pageBytes, bitWords);
     this.#compactor = new Compactor(this.#regions, this.#pages);

@@ -77,6 +77,11 @@ const pagesMin = 1024;
 const pageBytesMin = 32 * 1024;
 const pageBytesMax = 256 * 1024;
 
+type StartConfig = NodeConfig & {
+  /** Whether to reserve address space for all items now, at the cost of a full collection. */
+  readonly preallocates?: boolean;
+};
+
 /**
  * Starts a node.
  * @param onFatal called when the node has stopped by itself and its process should end
@@ -86,7 +91,7 @@ const pageBytesMax = 256 * 1024;
  * @throws {AddressInUseError} when an address cannot be bound
  */
 export async function startNode(
-  config: NodeConfig,
+  config: StartConfig,
   onFatal: (reason: string) => void,
   fields: () => ReadonlyMap<string, string> = () => new Map(),
 ): Promise<RunningNode> {
@@ -128,7 +133,7 @@ type NodeParts = {
 };
 
 async function compose(
-  config: NodeConfig,
+  config: StartConfig,
   opened: OpenLogStore,
   { logger, metrics, reload }: NodeParts,
   onFatal: (reason: string) => void,
@@ -391,7 +396,7 @@ function shutdown(node: NodeDriver, stop: () => Promise<void>): Pick<RunningNode
 }
 
 function nodeOptions(
-  config: NodeConfig,
+  config: StartConfig,
   opened: OpenLogStore,
   {
     ports,
@@ -425,7 +430,7 @@ function nodeOptions(
     seed: randomBytes(4).readUInt32LE(),
     busyShare: busyShare(),
     engine: createCacheEngine({
-      memory: memoryFor(config.memoryBytes),
+      memory: memoryFor(config),
       steps: steps.program,
     }),
     stored: opened.stored,
@@ -435,12 +440,12 @@ function nodeOptions(
 }
 
 /** Pages must be small: each size class may leave one half empty. */
-function memoryFor(bytesMax: number): ArenaOptions {
+function memoryFor({ memoryBytes: bytesMax, preallocates = false }: StartConfig): ArenaOptions {
   const pageBytes = 2 ** Math.floor(Math.log2(bytesMax / pagesMin));
   return {
     bytesMax,
     pageBytes: Math.min(pageBytesMax, Math.max(pageBytesMin, pageBytes)),
     // Smaller regions may come from memory that the system's allocator has to clear.
-    isStocked: pageBytes >= pageBytesMax,
+    preallocates: preallocates && pageBytes >= pageBytesMax,
   };
 }

@@ -227,7 +227,9 @@ it.each([
 
 it("meters a rejected rename across slots as a failure", async () => {
   using client = open(nodes[0] as RedisNode);
-  vi.spyOn(Data.prototype, "execute").mockReturnValueOnce(new CacheError("NO_PRIMARY", "no primary"));
+  vi.spyOn(Data.prototype, "execute").mockReturnValueOnce(
+    new CacheError("NO_PRIMARY", "no primary"),
+  );
   const labels = await metered(async () => {
     expect(await client.call("RENAME", "from", "to")).toBe("-CLUSTERDOWN no primary");
   });
@@ -236,7 +238,9 @@ it("meters a rejected rename across slots as a failure", async () => {
 
 it("meters a rejected transaction as one failure", async () => {
   using client = open(nodes[0] as RedisNode);
-  vi.spyOn(Data.prototype, "execute").mockReturnValueOnce(new CacheError("NO_PRIMARY", "no primary"));
+  vi.spyOn(Data.prototype, "execute").mockReturnValueOnce(
+    new CacheError("NO_PRIMARY", "no primary"),
+  );
   const requests = [["MULTI"], ["INCR", "{t}a"], ["INCR", "{t}b"], ["EXEC"]];
   expect(await metered(() => client.pipeline(requests))).toEqual(["step NO_PRIMARY"]);
 });

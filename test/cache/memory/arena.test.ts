@@ -33,7 +33,7 @@ describe("an arena with preallocated regions", () => {
       regions.push(new ArrayBuffer(bytes));
       return regions.at(-1);
     };
-    const arena = new Arena({ pageBytes, bytesMax: 4 * regionBytes, allocate, isStocked: true });
+    const arena = new Arena({ pageBytes, bytesMax: 4 * regionBytes, allocate, preallocates: true });
     return { arena, regions };
   };
 

@@ -104,7 +104,7 @@ it("sends nothing to an unverified caller that claims the peer's id", async () =
   a.transport.setAddress(n2, "127.0.0.1:1");
   foreignNode.transport.setAddress(n1, `127.0.0.1:${a.port}`);
   foreignNode.transport.send(n1, "control", raft("it is me"));
-  await eventually(() => expect(a.received).toHaveLength(1));
+  await eventually(() => expect(a.received.length).toBe(1));
   expect(a.transport.isConnected(n2)).toBe(false);
 });
 
@@ -138,9 +138,9 @@ it("lets a control message overtake megabytes of bulk data on a slow link", asyn
   for (const size of [100, 3000, 100]) {
     a.transport.send(n2, "bulk", { kind: "replication", payload: new Uint8Array(size * kib) });
   }
-  await eventually(() => expect(b.received).toHaveLength(1));
+  await eventually(() => expect(b.received.length).toBe(1));
   a.transport.send(n2, "control", raft("urgent"));
-  await eventually(() => expect(b.received).toHaveLength(4));
+  await eventually(() => expect(b.received.length).toBe(4));
   const sizes = b.received.map(({ message }) => message.payload.length);
   expect(sizes).toEqual([100 * kib, "urgent".length, 3000 * kib, 100 * kib]);
 });
@@ -160,7 +160,7 @@ it("lets cross-region calls overtake replication on a slow link", async () => {
     a.transport.send(n2, "bulk", { kind: "replication", payload });
   }
   for (const payload of [small, large]) a.transport.send(n2, "bulk", { kind: "call", payload });
-  await eventually(() => expect(b.received).toHaveLength(5));
+  await eventually(() => expect(b.received.length).toBe(5));
   const hashOf = (bytes: Uint8Array | undefined) => hash("md5", bytes ?? "");
   const order = b.received.map(({ message }) => hashOf(message.payload));
   expect(order.slice(0, 3).sort()).toEqual([small, one, large].map(hashOf).sort());
@@ -194,9 +194,9 @@ it("drops the connection immediately when the accepting side redials", async () 
   // A new address makes n2 close the connection without n1 noticing.
   b.transport.setAddress(n1, `[::ffff:127.0.0.1]:${a.port}`);
   b.transport.send(n1, "control", raft("here again"));
-  await eventually(() => expect(a.received).toHaveLength(1));
+  await eventually(() => expect(a.received.length).toBe(1));
   a.transport.send(n2, "control", raft("on the new connection"));
-  await eventually(() => expect(b.received).toHaveLength(1));
+  await eventually(() => expect(b.received.length).toBe(1));
 });
 
 it.each(carriers)(
@@ -431,7 +431,7 @@ it.each(carriers)(
     await eventually(() => expect(a.transport.isConnected(n2)).toBe(true));
     // A node without a cluster id may be about to join this cluster.
     a.transport.send(n2, "control", raft("one"));
-    await eventually(() => expect(foreignNode.received).toHaveLength(1));
+    await eventually(() => expect(foreignNode.received.length).toBe(1));
     foreignNode.transport.setCluster("theirs" as ClusterId);
     await eventually(() => {
       a.transport.send(n2, "control", raft("two"));
