@@ -132,6 +132,12 @@ function namesOf(name: string, args: Args, key: Uint8Array, hasTtl: boolean): st
   }
 }
 
+/** The events of a command that has stored a string, if it is unknown whether the key existed. */
+export function stringWriteEvents(command: string, args: Args, key: Uint8Array): KeyEvent[] {
+  const names = namesOf(command, args, key, false);
+  return names.map((name) => ({ letter: classOfEvent.get(name) ?? "$", name, key }));
+}
+
 /** The events of a command that has run, in Redis' order. */
 export function eventsOf(
   items: Items,

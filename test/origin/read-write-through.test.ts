@@ -1,6 +1,7 @@
 // Read-through and write-through namespaces, as seen by a client.
+
 import { createServer, type Server } from "node:http";
-import type { AddressInfo } from "node:net";
+import { type AddressInfo, connect as dial } from "node:net";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { Template } from "../../src/changes/template.js";
 import { OriginWorker } from "../../src/origin/index.js";
@@ -11,7 +12,9 @@ import { Database } from "../../src/postgres/database.js";
 import { loadPg } from "../../src/postgres/packages.js";
 import { type CacheClient, connect, json } from "../../src/sdk/index.js";
 import { eventually } from "../eventually.js";
+import { PlainClient } from "../redis/plain-client.js";
 import { type OneNode, startOneNode } from "../server/one-node.js";
+import { freePort } from "../support/port-block.js";
 import { noPostgres, postgresPrograms, TestPostgres } from "./own-postgres.js";
 
 type User = { readonly id: number; readonly org_id?: number | null; readonly name: string };
@@ -20,9 +23,11 @@ const isMissing = postgresPrograms() === undefined;
 if (isMissing) process.stderr.write(`skipped: read/write-through tests; ${noPostgres}\n`);
 
 let node: OneNode;
+let redisPort: number;
 let cache: CacheClient;
 beforeAll(async () => {
-  node = await startOneNode();
+  redisPort = await freePort();
+  node = await startOneNode({ flags: { "redis-proxy": `127.0.0.1:${redisPort}` } });
   cache = await connect({ endpoints: [node.address] });
 });
 afterAll(async () => {
@@ -42,6 +47,8 @@ describe.skipIf(isMissing)("a table", () => {
     await cache.admin.createNamespace("users", {
       origin: "read_through",
       write_policy: "write_through",
+      redis_db: 1,
+      keyspace_events: "KA",
     });
     await postgres.sql(`
       CREATE TABLE users (id int PRIMARY KEY, org_id int, name text NOT NULL CHECK (name <> ''));
@@ -86,6 +93,26 @@ describe.skipIf(isMissing)("a table", () => {
     await eventually(async () => expect(await users().get("1")).toMatchObject({ name: "new" }));
     for (const key of ["0", "01", "one"]) expect(await users().get(key)).toBeUndefined();
   });
+
+  it.each(["OFF", "ON", "ON BCAST", "ON NOLOOP"])(
+    "accepts Redis writes with an event subscriber and CLIENT TRACKING %s",
+    async (tracking) => {
+      using subscriber = new PlainClient(dial(redisPort, "127.0.0.1"));
+      using writer = new PlainClient(dial(redisPort, "127.0.0.1"));
+      await subscriber.call("SUBSCRIBE", "__keyspace@1__:900");
+      await writer.pipeline([
+        ["HELLO", 3],
+        ["SELECT", 1],
+      ]);
+      expect(await writer.call("CLIENT", "TRACKING", ...tracking.split(" "))).toBe("OK");
+      expect(await writer.call("SET", 900, '{"name":"Ada"}')).toBe("OK");
+      expect(await row(900)).toMatchObject({ name: "Ada" });
+      expect(await writer.call("DEL", 900)).toBeTypeOf("number");
+      expect(await row(900)).toBeUndefined();
+      const events = () => subscriber.pushed.map((message) => (message as string[])[2]);
+      await eventually(() => expect(events()).toEqual(expect.arrayContaining(["set", "del"])));
+    },
+  );
 
   it("is written by sets and deletes before they are acknowledged", async () => {
     await users().set("200", { id: 200, name: "created" });

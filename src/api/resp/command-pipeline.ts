@@ -305,7 +305,7 @@ export class CommandPipeline {
   ): boolean {
     const client = this.#client;
     if (!mayJoin(command, meta) || !this.#client.isOrdered) return false;
-    if (this.#queues.isBusy(slot) || this.#mustWait(slot)) return false;
+    if (this.blocks(slot)) return false;
     if (client.tracker !== undefined || client.isImporter) return false;
     if (this.#joined?.slot === slot) return this.#isLocal(slot);
     const isShared = key !== undefined && this.#parts.joins.isContended(slot, key, client);

@@ -7,6 +7,7 @@ import { CacheError } from "../../model/cache-error.js";
 import type { DataReply, DataRequest, SetRequest, TtlChoice } from "../../model/data-request.js";
 import type { ItemCommand } from "../../redis/commands/command.js";
 import { setOptions } from "../../redis/commands/strings.js";
+import { stringWriteEvents } from "../../redis/key-events.js";
 import { type Args, bigintOf, wrongType } from "../../redis/types/args.js";
 import { kindOf } from "../../redis/types/collections.js";
 import { boundedTtl } from "../../redis/types/items.js";
@@ -17,7 +18,6 @@ import { andThen, type MaybeAsync } from "./maybe-async.js";
 import type { NamespaceMeta } from "./namespace-meta.js";
 import { filtersOwnWrites } from "./push/tracking.js";
 
-const changeOnly = { isChanged: true, seen: [], events: [], messages: [] };
 const unconditional = { kind: "none" } as const;
 
 /** The cluster version that introduced steps. */
@@ -33,9 +33,11 @@ export function runNative(
   const { tracker, namespace, readYourWrites } = client;
   const isWrite = command.writes === true;
   if (command.operation === "step" || meta.isRelayed || client.isImporter) return undefined;
-  // Only a step reports what client-side caches and keyspace notifications need.
-  if (tracker !== undefined && (!isWrite || filtersOwnWrites(tracker))) return undefined;
-  if (isWrite && meta.emitsEvents()) return undefined;
+  // A step reports more to client-side caches and subscribers, but cannot write to an origin.
+  if (!isWrite || meta.config.writePolicy === "cache") {
+    if (tracker !== undefined && (!isWrite || filtersOwnWrites(tracker))) return undefined;
+    if (isWrite && meta.emitsEvents()) return undefined;
+  }
   // ⚑ redis-delete-is-a-step
   if (command.operation === "delete" && !isNativeDelete(command, meta)) return undefined;
   const request = nativeRequest(command.name, args, client);
@@ -51,8 +53,13 @@ export function runNative(
     // After a SET whose condition fails, WAIT covers the value that it found.
     if (!isWrite || !("fence" in response)) return reply;
     const slot = meta.slotOf(key);
-    const sent = { client, namespace, tracker, slot, isRead: false, written: [key] };
-    return completion.apply(sent, response.fence, changeOnly) ?? reply;
+    const written = reply === null ? [] : [key];
+    const sent = { client, namespace, tracker, slot, isRead: false, written };
+    // The primary announces native deletes.
+    const hasEvents = reply !== null && request.kind !== "delete" && meta.emitsEvents();
+    const events = hasEvents ? stringWriteEvents(command.name, args, key) : [];
+    const effects = { isChanged: true, seen: [], events, messages: [] };
+    return completion.apply(sent, response.fence, effects) ?? reply;
   });
 }
 

@@ -204,10 +204,6 @@ export class ShardDriver {
     return this.#waits.isAwaited;
   }
 
-  get heldReplies(): number {
-    return this.#responses.held;
-  }
-
   /**
    * Whether the shard is idle: no request is waiting, all replicas are caught up, and the last
    * change was followed by a tick.

@@ -1,6 +1,7 @@
 // Pipelines on the proxy port of a node that does not own their keys take few round trips, and
 // behave like sequential commands.
 
+import { connect as dial } from "node:net";
 import { setTimeout as delay } from "node:timers/promises";
 import type { Redis } from "ioredis";
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from "vitest";
@@ -19,6 +20,7 @@ import { RunForwarder } from "../../../src/service/batch/run-forwarder.js";
 import { PeerRequests } from "../../../src/service/peer-requests.js";
 import { SingleShard } from "../../cache/single-shard.js";
 import { eventually } from "../../eventually.js";
+import { PlainClient } from "../../redis/plain-client.js";
 import { type RedisNode, startRedisNode } from "../../redis/redis-node.js";
 import { frozenEnv } from "../../redis/step-world.js";
 
@@ -145,6 +147,18 @@ describe("on a forwarding node", () => {
     slow.stream.resume();
     await replies;
     expect(await observer.getdel("paused")).toBe("60");
+  });
+
+  it("twenty pipelined transactions on different slots take at most three round trips", async () => {
+    vi.spyOn(TurnShare.prototype, "isSpent", "get").mockReturnValue(false);
+    const call = vi.spyOn(other.running.node.calls, "call");
+    const keys = times(20, (at) => remoteKey(`overlap:${at}:`));
+    const lines = keys.flatMap((key) => [["MULTI"], ["INCR", key], ["INCR", key], ["EXEC"]]);
+    using redis = new PlainClient(dial(other.proxy, "127.0.0.1"));
+    const replies = await redis.pipeline(lines);
+    expect(replies).toEqual(keys.flatMap(() => ["OK", "QUEUED", "QUEUED", [1, 2]]));
+    const trips = call.mock.calls.filter(([{ method }]) => /^(data|runs|ordered)/.test(method));
+    expect([1, 2, 3]).toContain(trips.length);
   });
 
   it("pipelined scripts share round trips", async () => {

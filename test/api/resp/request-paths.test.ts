@@ -135,42 +135,67 @@ it.each(Object.keys(families))("%s commands cause equal keyspace events", async 
   }
 });
 
+/** The keys that a client has to drop: it tracks those in `read`, or else all (BCAST). */
+async function invalidatedBy(action: () => Promise<unknown>, read?: string[]): Promise<unknown[]> {
+  using tracker = open(nodes[0] as RedisNode);
+  await tracker.call("FLUSHDB");
+  await tracker.pipeline([
+    ["HELLO", 3],
+    ["CLIENT", "TRACKING", "ON", ...(read ? [] : ["BCAST"])],
+    ...(read ?? []).map((key) => ["TYPE", key]),
+  ]);
+  await action();
+  // Enabling tracking returns once all earlier changes have been delivered.
+  using barrier = open(nodes[0] as RedisNode);
+  await barrier.pipeline([
+    ["HELLO", 3],
+    ["CLIENT", "TRACKING", "ON"],
+  ]);
+  await tracker.call("ECHO", "done");
+  const keys = new Set(tracker.pushed.flatMap((push) => (push as unknown[])[1]));
+  // A stalled machine makes the node invalidate everything.
+  return keys.has(null) ? invalidatedBy(action, read) : [...keys].sort();
+}
+
 it.each(Object.keys(families))("%s commands invalidate the same tracked keys", async (group) => {
   const commands = commandsOf(group);
-  let expected: unknown;
+  const all = await invalidatedBy(() => run(nodes[0] as RedisNode, "alone", commands));
+  // The client decodes names as text, so it cannot read binary keys again.
+  const textual = all.map(String).filter((key) => !key.includes("\ufffd"));
+  expect(textual).not.toEqual([]);
   for (const node of nodes) {
-    using client = open(node);
     for (const mode of modes) {
-      await client.call("FLUSHDB");
-      using tracker = open(nodes[0] as RedisNode);
-      await tracker.pipeline([
-        ["HELLO", 3],
-        ["CLIENT", "TRACKING", "ON", "BCAST"],
-      ]);
-      await run(node, mode, commands);
-      // Enabling tracking returns once all earlier changes have been delivered.
-      using barrier = open(nodes[0] as RedisNode);
-      await barrier.pipeline([
-        ["HELLO", 3],
-        ["CLIENT", "TRACKING", "ON"],
-      ]);
-      await tracker.call("ECHO", "done");
-      const keys = new Set(tracker.pushed.flatMap((push) => (push as unknown[])[1]));
-      // A stalled machine makes the node invalidate everything.
-      if (keys.has(null)) continue;
-      expected ??= keys;
-      expect(keys, `${mode} on ${node.running.node.self}`).toEqual(expected);
+      for (const read of [undefined, ["untouched", ...textual]]) {
+        const keys = await invalidatedBy(() => run(node, mode, commands), read);
+        expect(keys, `${mode} on ${node.running.node.self}, ${read ?? "BCAST"}`).toEqual(
+          read ? textual : all,
+        );
+      }
     }
   }
-  expect(expected).not.toEqual(new Set());
+});
+
+it("keeps a cached key when the client's conditional SET fails", async () => {
+  for (const node of nodes) {
+    using client = open(node);
+    await client.pipeline([
+      ["SET", "cached", 1],
+      ["HELLO", 3],
+      ["CLIENT", "TRACKING", "ON"],
+    ]);
+    await client.call("GET", "cached");
+    expect(await client.call("SET", "cached", 2, "NX")).toBeNull();
+    expect(String(client.pushed)).not.toContain("cached");
+  }
 });
 
 it.each(Object.keys(families))("%s commands have equal command statistics", async (group) => {
   const commands = commandsOf(group);
-  let expected: unknown;
+  // Transactions and scripts add calls of their own.
+  const expected: Record<string, string[]> = {};
   for (const node of nodes) {
     using client = open(node);
-    for (const mode of ["alone", "pipelined"] as const) {
+    for (const mode of modes) {
       await client.pipeline([["FLUSHDB"], ["CONFIG", "RESETSTAT"]]);
       await run(node, mode, commands);
       const text = String(await client.call("INFO", "commandstats", "errorstats"));
@@ -178,11 +203,14 @@ it.each(Object.keys(families))("%s commands have equal command statistics", asyn
         .replace(/usec\w*=[\d.]+/g, "")
         .split("\r\n")
         .sort();
-      expected ??= counters;
-      expect(counters, `${mode} on ${node.running.node.self}`).toEqual(expected);
+      const form = mode === "pipelined" ? "alone" : mode;
+      expected[form] ??= counters;
+      expect(counters, `${mode} on ${node.running.node.self}`).toEqual(expected[form]);
     }
   }
-  expect(String(expected)).toContain("cmdstat_");
+  const callsIn = (form: Mode) => String(expected[form]).match(/cmdstat_(?!multi|exec)\S+?=\d+/g);
+  expect(callsIn("transaction")).toEqual(callsIn("alone"));
+  expect(callsIn("script")).toContain(`cmdstat_eval:calls=${commands.length}`);
 });
 
 /** Runs the action, and returns the label of each Redis request that it adds to the metrics. */
