@@ -38,7 +38,8 @@ export function clusterSide(cluster: Cluster, header: StreamHeader): RedisServer
       const [address = ""] = addresses.splice(Math.floor(Math.random() * addresses.length), 1);
       try {
         const connection = await open(cluster, address, header);
-        if (version === 3) await connection.call("HELLO", 3);
+        // A node at its client limit closes the stream only after acknowledging it.
+        await connection.call("HELLO", version);
         return connection;
       } catch (error) {
         failure = error;
