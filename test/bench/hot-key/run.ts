@@ -20,7 +20,7 @@ const targets = {
   vsRedisCluster: 1 / 3,
   mostLoadedToMean: 1.3,
   neighboursP99Ratio: 1.5,
-  detectedMs: 2000,
+  toldMs: 2000,
 };
 /**
  * The read rate for measuring the latency of other keys, low enough not to saturate the machine.
@@ -91,7 +91,7 @@ async function bench(options: BenchOptions, budget: TimeBudget): Promise<BenchRe
     },
     mostLoadedToMean: medianOf((one) => one.mostLoadedToMean),
     neighboursP99Ratio: medianOf((one) => one.p99Ratio),
-    detectedMs: Math.round(median(rounds.map((one) => one.detectedMs))),
+    toldMs: Math.round(median(rounds.map((one) => one.detectedMs))),
   };
   const us = {
     plain: medianOf(({ plainUs }) => plainUs),
@@ -108,7 +108,7 @@ async function bench(options: BenchOptions, budget: TimeBudget): Promise<BenchRe
     ],
     ["most loaded node to the mean", figures.mostLoadedToMean, "≤ 1.3"],
     ["p99 of other keys in the shard, to without", figures.neighboursP99Ratio, "≤ 1.5"],
-    ["hot key found after, ms", figures.detectedMs, "≤ 2000"],
+    ["hot key found after, ms", figures.toldMs, "≤ 2000"],
   ];
   const costs = `µs of the servers per read: ${us.plain} without help, ${us.helped} with it`;
   const text = [
