@@ -68,7 +68,7 @@ export class ReplicaWait {
     }
   }
 
-  /** Removes the entries whose second invalidation has a receipt. */
+  /** Removes the entries whose second invalidation is acknowledged. */
   settle(hasReceipt: (batch: number) => boolean): void {
     for (let first = this.#waiting[0]; first?.batch !== undefined; first = this.#waiting[0]) {
       if (!hasReceipt(first.batch)) return;

@@ -37,7 +37,7 @@ const largestScale = Math.max(...curveScales);
 const sampleFactor = 0x9e3779b1;
 /** Shrinking a sample to save time must leave at least this many keys at the current size. */
 const keysMin = 256;
-/** The relative cost of the adaptive policy, which also simulates five candidate rules. */
+/** The relative cost of the adaptive policy, which also simulates five candidate algorithms. */
 const adaptiveWork = 6;
 /** Counts cover the last one to two periods of this length. */
 const periodMs = 30 * 60_000;

@@ -1,6 +1,7 @@
 // The default, adaptive eviction policy. It simulates several algorithms, such as LRU and ARC, on
-// keys without values (shadow caches). A small cache simulates every key and lets all algorithms
-// vote on each eviction; a larger one uses the algorithm that does best on a sample.
+// keys without values (shadow caches). A small cache simulates every key and combines the
+// algorithms in an ensemble, weighted by their hits; a larger one uses the algorithm that does best
+// on a sample.
 // Hot path: bench:hit-ratio.
 
 import { assert } from "../../base/assert.js";
@@ -12,14 +13,14 @@ import { RuleTrials } from "./rule-trials.js";
 import { SegmentedOrder } from "./segmented-order.js";
 import { VotedOrder } from "./voted-order.js";
 
-/** Larger orders do not vote, since the shadows of an unused order have no size limit. */
+/** The item limit for the ensemble, since shadow caches have no byte limit before first use. */
 const votedMax = 4096;
 
 export class AdaptiveOrder implements PolicyOrder {
   readonly #items: ItemAccess;
   readonly #trials: RuleTrials;
   #order: VotedOrder | SegmentedOrder;
-  /** The rules for a large cache, in trial order. */
+  /** The algorithms for a large cache, indexed like the shadow caches. */
   #rules: readonly Rule[] = [];
   #current = 0;
   /** Whether any item was accessed locally, as opposed to only replicated. */
@@ -68,7 +69,7 @@ export class AdaptiveOrder implements PolicyOrder {
   hitAll(uses: AccessBuffer): void {
     const order = this.#order;
     if (order instanceof VotedOrder) {
-      // Apply hits one at a time, since each may change the shadow caches' votes.
+      // Apply hits one at a time, since each may change which keys the shadow caches hold.
       uses.each((item) => this.hit(item));
       return;
     }
@@ -129,7 +130,7 @@ export class AdaptiveOrder implements PolicyOrder {
     assert(order.rule === this.#rules[this.#current], "the current rule governs");
   }
 
-  /** Records a request for an item in the trials. */
+  /** Simulates a request for an item in the shadow caches. */
   #recordRequest(item: Handle): void {
     this.#markUsed();
     this.#feedTrials(item, this.#items.keyHash(item));
@@ -169,7 +170,7 @@ export class AdaptiveOrder implements PolicyOrder {
     this.#trials.addExisting(hash, this.#items.bytes(item), frequency);
   }
 
-  /** Switches to the most suitable kind of order and rule. */
+  /** Switches between the ensemble and a single algorithm, or to the best algorithm. */
   #selectOrder(): void {
     const trials = this.#trials;
     const order = this.#order;
@@ -184,7 +185,7 @@ export class AdaptiveOrder implements PolicyOrder {
     }
   }
 
-  /** Moves all items to the other kind of order. */
+  /** Moves all items into a new ensemble or single-algorithm order. */
   #replace(votes: boolean): void {
     const old = this.#order;
     const items: [Handle, number][] = [];

@@ -18,8 +18,8 @@ export class ArcRule implements Rule {
   #youngShare = 0;
 
   /**
-   * @param model another cache's rule whose list sizes are used. By default, they adapt to its own
-   * ghost hits
+   * @param model another cache's instance whose list sizes are used. By default, they adapt to its
+   * own ghost hits
    */
   constructor(segments: OrderSegments, ghosts: GhostTable, model?: ArcRule) {
     this.#segments = segments;
@@ -33,8 +33,8 @@ export class ArcRule implements Rule {
   }
 
   /**
-   * Adopts the previous rule's lists. Under W-TinyLFU, only protected items were requested more
-   * than once; the smaller of the other two lists is evicted first.
+   * Adopts the previous algorithm's lists. Under W-TinyLFU, only protected items were requested
+   * more than once; the smaller of the other two lists is evicted first.
    */
   takeOver(from: Rule): void {
     const segments = this.#segments;
@@ -76,7 +76,7 @@ export class ArcRule implements Rule {
     const share = this.youngShare * segments.bytes;
     let youngBytes = segments.young.bytes;
     let fresh = segments.young.coldest;
-    // Items inherited from another rule go first: everything in the main list is more recent.
+    // Items inherited from another algorithm go first: everything in the main list is more recent.
     let old = segments.firstOld(retained);
     while (fresh !== none || old !== none) {
       let item = fresh;

@@ -1,5 +1,5 @@
-// Simulates every eviction algorithm (rule) on a sample of keys, and scores them so that the
-// adaptive policy can choose one. Hot path: bench:hit-ratio.
+// Simulates every eviction algorithm on a sample of keys, and scores them so that the adaptive
+// policy can choose one. Hot path: bench:hit-ratio.
 
 import { mix32 } from "../../base/hash.js";
 import { ArcRule } from "./arc-rule.js";
@@ -23,13 +23,13 @@ const sampleSalt = 0x5bd1e995;
 
 type Expert = {
   readonly needsGhosts: boolean;
-  /** Creates the rule for a shadow, or for the real cache, with the shadow's rule as `model`. */
+  /** Creates the algorithm for a shadow, or for the real cache with the shadow's as `model`. */
   readonly make: (context: RuleContext, model?: Rule) => Rule;
 };
 
 /**
- * Each rule is best for some workload. The second handles cyclic access, where the others evict
- * every key before its next request.
+ * Each algorithm is best for some workload. The second handles cyclic access, where the others
+ * evict every key before its next request.
  */
 const experts: readonly Expert[] = [
   { needsGhosts: false, make: ({ segments, sketch }) => new TinyLfuRule(segments, sketch) },
@@ -52,18 +52,19 @@ const experts: readonly Expert[] = [
 const byFrequency = 0;
 const byRecency = 4;
 
-/** The number of different sets of rules. A set is a number with one bit for each rule. */
+/** The number of subsets of the algorithms. A subset is a bit mask. */
 export const voterSets = 2 ** experts.length;
 
 /**
- * How far a rule may trail in hits before it loses weight, as a fraction of a full shadow's keys.
+ * How far an algorithm may trail in hits before it loses weight, as a fraction of a full shadow's
+ * keys.
  */
 const lagShare = 0.005;
 /** A lead of a few hits may be noise, however small the cache. */
 const lagMin = 4;
-/** A cap on how far a rule can trail the best, so that old history is forgotten. */
+/** A cap on how far an algorithm can trail the best, so that old history is forgotten. */
 const memoryShare = 2;
-/** The weight multiplier of the initially preferred rule. */
+/** The weight multiplier of the initially preferred algorithm. */
 const favouredWeight = 5;
 /**
  * Frequencies are meaningful only if this fraction of the first keys was requested again. Otherwise
@@ -71,11 +72,11 @@ const favouredWeight = 5;
  */
 const repeatedShare = 0.01;
 
-/** The hits by which a rule must lead to take over in a large cache. Fewer may be noise. */
+/** The hits by which an algorithm must lead to take over in a large cache. Fewer may be noise. */
 const leadMin = 8;
 
 export class RuleTrials {
-  /** The current rule for large caches, as an index into `experts`. */
+  /** The current algorithm for large caches, as an index into `experts`. */
   best = 0;
   /** In a miniature cache, the number of real keys that each key stands for. */
   weight = 1;
@@ -84,13 +85,13 @@ export class RuleTrials {
   readonly #sketch = new FrequencySketch();
   /** Hits of each shadow cache. Only differences count. */
   readonly #scores = new Float64Array(experts.length);
-  /** The rule with the highest score. */
+  /** The algorithm with the highest score. */
   #leader = 0;
   /** Requests for known keys before anything was evicted. */
   #repeated = 0;
-  /** The initially preferred rule. */
+  /** The initially preferred algorithm. */
   #favoured = byFrequency;
-  /** The rule with the highest voting weight. */
+  /** The algorithm with the highest voting weight. */
   #heaviest = byFrequency;
   readonly #weights = new Float64Array(voterSets);
   #isWeighed = false;
@@ -118,7 +119,7 @@ export class RuleTrials {
     return this.#shadows.reduce((sum, one) => sum + one.tableBytes, this.#sketch.tableBytes);
   }
 
-  /** Creates the corresponding rules for a real cache's items, in expert order. */
+  /** Creates the algorithms for a real cache, indexed like the shadow caches. */
   rulesFor(context: RuleContext): readonly Rule[] {
     return experts.map(({ make }, index) => make(context, this.#shadows[index]?.order.rule));
   }
@@ -155,7 +156,7 @@ export class RuleTrials {
       hits++;
     }
     if (hits > 0 && this.evictions === 0) this.#repeated++;
-    // A request that hits in all shadow caches, or in none, does not distinguish the rules.
+    // A request that hits in all shadow caches, or in none, does not distinguish the algorithms.
     if (hits > 0 && hits < this.#shadows.length) this.#evaluate();
   }
 
@@ -165,7 +166,7 @@ export class RuleTrials {
   }
 
   get samplesAllKeys(): boolean {
-    // A miniature of a large cache follows a single rule, like the cache that it models.
+    // A miniature of a large cache follows a single algorithm, like the cache that it models.
     return this.#rate === 1 && this.#items * (this.weight - 1) <= sampledKeys * 2;
   }
 
@@ -174,14 +175,14 @@ export class RuleTrials {
     return this.#evicted[number % evictionsRetained]!;
   }
 
-  /** The set of rules whose shadows hold the key. */
+  /** The set of algorithms whose shadows hold the key. */
   votersFor(hash: number): number {
     let set = 0;
     for (let i = 0; i < this.#shadows.length; i++) if (this.#shadows[i]!.has(hash)) set |= 1 << i;
     return set;
   }
 
-  /** The voting weight of each set of rules. */
+  /** The voting weight of each set of algorithms. */
   weights(): Float64Array {
     if (this.#isWeighed) return this.#weights;
     this.#isWeighed = true;
@@ -204,12 +205,12 @@ export class RuleTrials {
     return this.#sketch.estimate(hash);
   }
 
-  /** Whether the set includes the highest-weighted rule. */
+  /** Whether the set includes the highest-weighted algorithm. */
   includesHeaviest(set: number): boolean {
     return ((set >>> this.#heaviest) & 1) === 1;
   }
 
-  /** Visits the hashes in the highest-weighted rule's shadow cache, in eviction order. */
+  /** Visits the hashes in the highest-weighted algorithm's shadow cache, in eviction order. */
   visitHeaviest(visit: (hash: number) => boolean): void {
     const shadow = this.#shadows[this.#heaviest]!;
     shadow.order.visit((key) => visit(shadow.keyHash(key)));

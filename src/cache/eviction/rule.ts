@@ -1,5 +1,5 @@
-// The interface and shared constants of eviction algorithms (rules), such as LRU and ARC. Each
-// arranges items in the lists of segments.ts.
+// The interface and shared constants of eviction algorithms, such as LRU and ARC. Each arranges
+// items in the lists of segments.ts.
 
 import type { Handle } from "./item-access.js";
 import type { SegmentName } from "./segments.js";
@@ -7,13 +7,13 @@ import type { SegmentName } from "./segments.js";
 /** Called with items in eviction order. Return false to stop. */
 export type Visit = (item: Handle) => boolean;
 
-/** Arranges the items in the segments, starting from any arrangement that another rule left. */
+/** Arranges the items in the segments, starting from the previous algorithm's arrangement. */
 export interface Rule {
   /** Whether it uses recently evicted keys instead of request frequencies. */
   readonly usesGhosts?: boolean;
   /** Called for every request, before `insert` or `hit`. */
   requested?(hit: boolean): void;
-  /** Called when this rule replaces `from`. */
+  /** Called when this algorithm replaces `from`. */
   takeOver?(from: Rule): void;
   insert(item: Handle): void;
   /** The list for an item copied from elsewhere, by its frequency there. Default: `main`. */

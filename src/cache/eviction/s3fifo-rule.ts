@@ -29,7 +29,9 @@ export class S3FifoRule implements Rule {
   readonly #ghosts: GhostTable;
   readonly #model: S3FifoRule | undefined;
 
-  /** @param model a rule that has run from the start, whose small queue size this one copies */
+  /**
+   * @param model an instance that has run from the start, whose small queue size this one copies
+   */
   constructor(segments: OrderSegments, ghosts: GhostTable, model?: S3FifoRule) {
     this.#segments = segments;
     this.#ghosts = ghosts;

@@ -1,5 +1,5 @@
-// Ranks items for eviction by running one algorithm, such as LRU or ARC (rule.ts), on the item
-// lists of segments.ts. Hot path: bench:hit-ratio.
+// Ranks items for eviction by running one algorithm, such as LRU or ARC, on the item lists of
+// segments.ts. Hot path: bench:hit-ratio.
 
 import type { AccessBuffer } from "./access-buffer.js";
 import type { PolicyOrder } from "./eviction-order.js";
@@ -10,7 +10,7 @@ import { RecentUses } from "./recent-uses.js";
 import type { Rule, Visit } from "./rule.js";
 import { main, OrderSegments, young } from "./segments.js";
 
-/** The data structures available to rules. Tables are maintained only if the rule needs them. */
+/** The data structures of an algorithm. Tables are maintained only if it needs them. */
 export type RuleContext = {
   readonly segments: OrderSegments;
   readonly ghosts: GhostTable;
@@ -23,7 +23,7 @@ export type Needs = {
   readonly sketch: boolean;
 };
 
-/** With more items, only the table that the current rule needs is kept. */
+/** With more items, only the table that the current algorithm needs is kept. */
 const largeItems = 32_768;
 /** With at least this many items, the most used are recorded, to be sent to a new replica first. */
 const trackedItemsMin = 4096;
@@ -32,7 +32,7 @@ export class SegmentedOrder implements PolicyOrder {
   readonly context: RuleContext;
   readonly #segments: OrderSegments;
   readonly #needs: Needs;
-  /** The current rule, which may change at any time. */
+  /** The current algorithm, which may change at any time. */
   rule: Rule;
   #isLarge = false;
   /** Created when there are many items. */
@@ -53,7 +53,6 @@ export class SegmentedOrder implements PolicyOrder {
     if (this.#hasSketch()) this.context.sketch.ensure(items);
   }
 
-  /** Replaces the rule. */
   setRule(rule: Rule): void {
     rule.takeOver?.(this.rule);
     this.rule = rule;
@@ -160,7 +159,7 @@ export class SegmentedOrder implements PolicyOrder {
     return this.context.sketch.estimate(this.#segments.items.keyHash(item));
   }
 
-  /** A large order keeps only the table that its rule needs. */
+  /** A large order keeps only the table that its algorithm needs. */
   #hasGhosts(): boolean {
     return this.#needs.ghosts && (!this.#isLarge || this.rule.usesGhosts === true);
   }

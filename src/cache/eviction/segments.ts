@@ -45,7 +45,7 @@ export class OrderSegments {
     return this.#segments[this.items.mark(item) & segmentMask]!;
   }
 
-  /** Changes which lists are `young`, `main` and `kept`. */
+  /** Changes which lists are `young`, `main` and `retained`. */
   rename(...from: readonly [SegmentName, SegmentName, SegmentName]): void {
     const [first, second, third] = from;
     const names = this.#names;

@@ -262,7 +262,7 @@ export class ShardOrder {
     for (const item of items) assert(seen.has(item), "every item is in its policy's order");
   }
 
-  /** The default policy's trials are expensive, and useless where nothing is evicted. */
+  /** The default policy's shadow caches are expensive, and useless where nothing is evicted. */
   #ownPolicy(): EvictionPolicy {
     return this.#policy === "adaptive" && !this.#choosesVictims ? "tinylfu" : this.#policy;
   }

@@ -64,8 +64,8 @@ export class TinyLfuRule implements Rule {
   }
 
   /**
-   * Protects the items of another rule until they have had a chance to be requested. Under cyclic
-   * access, each new item would otherwise replace the one that comes next.
+   * Protects the items of another algorithm until they have had a chance to be requested. Under
+   * cyclic access, each new item would otherwise replace the one that comes next.
    */
   takeOver(from: Rule): void {
     const segments = this.#segments;

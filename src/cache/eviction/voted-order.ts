@@ -17,9 +17,9 @@ const usesMax = 3;
 const entryBytes = 32;
 
 /**
- * Evicts the items that the fewest rules would keep, weighted by each rule's performance. Rules
+ * Evicts the items that the fewest algorithms would keep, weighted by their performance. Algorithms
  * that take turns leading therefore share the cache. With a single winner, each switch would lose
- * the items that only the previous rule kept.
+ * the items that only the previous winner kept.
  */
 export class VotedOrder implements EvictionOrder {
   readonly #items: ItemAccess;
@@ -189,8 +189,8 @@ export class VotedOrder implements EvictionOrder {
   }
 
   /**
-   * The next victim of the highest-weighted rule, whose shadow cache has not yet evicted for the
-   * current request.
+   * The next victim of the highest-weighted algorithm, whose shadow cache has not yet evicted for
+   * the current request.
    */
   #nextOfHeaviest(): Handle {
     let next = none;
