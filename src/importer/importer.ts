@@ -226,7 +226,8 @@ export class Importer implements AsyncDisposable {
     assignment.trouble = undefined;
     this.#links.report();
     logger?.info("import started", { namespace: assignment.namespace, source: assignment.source });
-    // Requests continue while the board cannot be reached: nodes prefer the highest term anyway.
+    // Requests continue while the state store cannot be reached: nodes prefer the highest term
+    // anyway.
     const claiming = this.#every(claimMs, signal, assignment, async () => {
       if ((await this.#board.claim(this.#statusOf(assignment))) === undefined) termEnd.abort();
       request = await this.#board.phaseRequest(assignment.namespace);

@@ -109,7 +109,7 @@ const itemFields = {
   isLoaded: rarely(omittable(optional(flag), undefined), undefined, 4),
 };
 export const rareFields = sparse(itemFields);
-/** The flags of the two more common fields, for hand-written codecs. */
+/** The flags of the most common fields, for hand-written codecs. */
 export const expiryBit = 1;
 export const tagsBit = 2;
 export const insyncBit = 16;

@@ -164,7 +164,7 @@ export const dataRequest = union({
     atLeast: unsent<Sequence>(),
     /** For replicas: the results other than hits that a caller with a loader accepts. */
     loader: unsent<"needs-fresh" | "takes-stale">(),
-    /** Whether the caller has a near cache and needs its terms. */
+    /** Whether the caller has a near cache and needs the caching policy. */
     near: omittable(flag, false),
   }),
   set: struct({

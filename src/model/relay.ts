@@ -69,7 +69,9 @@ export const importsNamespace = "imports";
  */
 export type ImportNote = "flush" | "script";
 
-/** The key in {@link importsNamespace} of the latest note of a kind. Its value is a JSON string. */
+/**
+ * The key in {@link importsNamespace} of the latest marker of a kind. Its value is a JSON string.
+ */
 export function noteKey(note: ImportNote, namespace: string): string {
   return `${note}:${namespace}`;
 }

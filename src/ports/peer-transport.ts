@@ -81,8 +81,8 @@ export type PeerTransport = {
   /** Sets the listener for peers' decisions on admitting this process. Call this once. */
   onAdmission?(receive: (by: NodeId, admission: Admission) => void): void;
   /**
-   * The facts that the connected process reported; undefined without a connection. For this node:
-   * its own.
+   * The information that the connected process reported; undefined without a connection. For this
+   * node: its own.
    */
   factsOf(node: NodeId): PeerFacts | undefined;
   /**

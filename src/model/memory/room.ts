@@ -1,5 +1,5 @@
-// Types and constants for memory grants (PROTOCOL §C2). Each node grants memory (room) to the
-// primaries of its replicas, and a write must fit the grant of every node that hosts its shard.
+// Types and constants for memory grants (PROTOCOL §C2). Each node grants memory to the primaries of
+// its replicas, and a write must fit the grant of every node that hosts its shard.
 
 import { counter, flag, signed, struct, type ValueOf } from "../../base/shape.js";
 
