@@ -114,7 +114,7 @@ export const controlPlaneMutants: readonly Mutant[] = [
   {
     name: "answer-unnoticed",
     rule: "§6.1 the leader replans when a candidate responds",
-    at: "plan-follows-answers",
+    at: "plan-follows-responses",
     change: dropped,
     test: "test/control/leader/replanning.test.ts",
   },

@@ -55,7 +55,7 @@ export const coordinationMutants: readonly Mutant[] = [
   {
     name: "lock-taken-by-nobody",
     rule: "§17 a delayed request from a cancelled caller acquires no lock",
-    at: "who-left-does-not-come-back",
+    at: "cancelled-waiter-stays-cancelled",
     change: dropped,
     test,
   },
@@ -90,7 +90,7 @@ export const coordinationMutants: readonly Mutant[] = [
   {
     name: "lock-without-copies",
     rule: "§17 locks are rejected in an asynchronously replicated namespace",
-    at: "locks-have-copies",
+    at: "locks-have-replicas",
     change: replaced('writeConcern !== "insync" || minInSync < 2', "false"),
     test,
   },
@@ -104,7 +104,7 @@ export const coordinationMutants: readonly Mutant[] = [
   {
     name: "purge-counts-as-done",
     rule: "I23 an invalidation with wait=all waits for proxy and CDN purges",
-    at: "pages-never-lapse",
+    at: "pages-never-expire",
     change: replaced("neverLapses ?", "false ?"),
     test: "test/purge/purge.test.ts",
   },

@@ -127,7 +127,7 @@ export const durableMutants: readonly Mutant[] = [
   {
     name: "frame-ack-ignores-journal",
     rule: "§21 a frame acknowledgement waits for the journal",
-    at: "answer-awaits-the-journal",
+    at: "response-awaits-the-journal",
     change: dropped,
     scenarios: ["journal-synced-on-every-member"],
     seedsMax: 3,

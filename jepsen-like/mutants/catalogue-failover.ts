@@ -60,7 +60,7 @@ const handOver: readonly Mutant[] = [
   {
     name: "held-replies-leave-after-the-release",
     rule: "§7 nothing is acked at (shard, epoch) after its release (I13)",
-    at: "released-answers-no-more",
+    at: "released-shard-stops-responding",
     change: alwaysFalse,
     scenarios: ["hand-over-held-replies"],
     seedsMax: 20,
@@ -159,7 +159,7 @@ const failover: readonly Mutant[] = [
   {
     name: "the-shorter-copy-follows",
     rule: "§6.2 the replica with the highest sequence is promoted",
-    at: "longest-copy-follows",
+    at: "longest-replica-follows",
     change: replaced(
       "b.report.position - a.report.position",
       "a.report.position - b.report.position",
@@ -186,7 +186,7 @@ const failover: readonly Mutant[] = [
   {
     name: "rounds-begin-anew",
     rule: "§7 a rejoining process continues the report numbers of its previous replica",
-    at: "rounds-outlast-the-copy",
+    at: "rounds-outlast-the-replica",
     change: dropped,
     scenarios: ["move-to-a-former-copy"],
     seedsMax: 3,
@@ -194,7 +194,7 @@ const failover: readonly Mutant[] = [
   {
     name: "removed-copy-still-read",
     rule: "§7 a removed replica serves no reads while it awaits deletion",
-    at: "removed-copy-is-silent",
+    at: "removed-replica-is-silent",
     change: without(1, { of: 2 }),
     scenarios: ["hand-over-drops-late"],
     seedsMax: 5,

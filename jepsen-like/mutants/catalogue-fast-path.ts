@@ -16,7 +16,7 @@ export const plainMutants: readonly Mutant[] = [
   {
     name: "plain-requests-under-an-old-record",
     rule: "§4 only the primary that the log names serves",
-    at: "new-record-is-judged-anew",
+    at: "new-record-is-judged-again",
     change: dropped,
     test: "test/service/fast-path.test.ts",
   },
@@ -30,7 +30,7 @@ export const plainMutants: readonly Mutant[] = [
   {
     name: "plain-read-without-its-dependency",
     rule: "§5 dependencies: a reply is sent once the records that it reveals are acked",
-    at: "plain-read-waits-for-copies",
+    at: "plain-read-waits-for-replicas",
     change: alwaysFalse,
     scenarios: ["replication-unacked-write", "replication-unacked-delete"],
     seedsMax: 12,
@@ -38,7 +38,7 @@ export const plainMutants: readonly Mutant[] = [
   {
     name: "plain-ack-before-the-in-sync-set",
     rule: "§5 insync: acked when every in-sync member has it",
-    at: "plain-ack-needs-copies",
+    at: "plain-ack-needs-replicas",
     change: valued("0"),
     scenarios: ["replication-unacked-write", "swarm"],
     seedsMax: 20,

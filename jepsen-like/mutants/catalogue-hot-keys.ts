@@ -31,7 +31,7 @@ export const hotKeyMutants: readonly Mutant[] = [
   {
     name: "remembered-for-ever",
     rule: "§15 a cached response respects the reader's staleness bound",
-    at: "remembered-is-recent",
+    at: "cached-read-is-recent",
     change: alwaysFalse,
     scenarios: ["remembered-read-age"],
     seedsMax: 3,

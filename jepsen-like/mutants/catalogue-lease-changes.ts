@@ -7,7 +7,7 @@ export const leaseChangeMutants: readonly Mutant[] = [
   {
     name: "longer-lease-not-waited-for",
     rule: "§4 the takeover wait grows before a longer lease is granted",
-    at: "longer-lease-is-awaited-first",
+    at: "failover-wait-rises-first",
     change: alwaysFalse,
     scenarios: ["lease-raised"],
     seedsMax: 5,
@@ -15,7 +15,7 @@ export const leaseChangeMutants: readonly Mutant[] = [
   {
     name: "shorter-wait-at-once",
     rule: "§4 a shorter lease is granted before the takeover wait shrinks",
-    at: "shorter-lease-is-awaited-last",
+    at: "failover-wait-falls-last",
     change: whenTrueOnly,
     scenarios: ["lease-lowered"],
     seedsMax: 10,
@@ -23,7 +23,7 @@ export const leaseChangeMutants: readonly Mutant[] = [
   {
     name: "healthy-judged-by-new-lease",
     rule: "§4 failure detection uses a new lease duration only once the node has received it",
-    at: "silence-counts-anew",
+    at: "silence-counts-again",
     change: alwaysFalse,
     scenarios: ["lease-lowered-under-the-healthy"],
     seedsMax: 10,

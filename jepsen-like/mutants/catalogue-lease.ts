@@ -71,7 +71,7 @@ export const leaseMutants: readonly Mutant[] = [
   {
     name: "deaf-passes-for-well",
     rule: "§6.1 no heartbeat for a lease",
-    at: "deaf-is-noted",
+    at: "isolated-is-recorded",
     change: replaced("heartbeat.heartbeatSeq", "0"),
     scenarios: ["lease-deaf-primary"],
     seedsMax: 5,
@@ -79,7 +79,7 @@ export const leaseMutants: readonly Mutant[] = [
   {
     name: "returns-while-deaf",
     rule: "§6.1 unfence",
-    at: "fenced-while-deaf",
+    at: "fenced-while-isolated",
     change: valued("0"),
     scenarios: ["lease-deaf-primary"],
     seedsMax: 5,
@@ -167,7 +167,7 @@ export const leaseMutants: readonly Mutant[] = [
   {
     name: "any-heartbeat-proves-the-leader",
     rule: "§4 deposed leaders",
-    at: "asker-makes-a-majority",
+    at: "requester-completes-a-majority",
     change: valued("commitIndex"),
     scenarios: ["lease-deposed-with-follower"],
     seedsMax: 5,

@@ -39,7 +39,7 @@ export const loadMutants: readonly Mutant[] = [
   {
     name: "soft-invalidation-forgotten",
     rule: "PROTOCOL §C3 a read that rejects stale values misses softly invalidated items",
-    at: "soft-is-noted",
+    at: "soft-is-recorded",
     change: dropped,
     scenarios: ["load-after-soft-invalidation"],
     seedsMax: 3,
@@ -55,7 +55,7 @@ export const loadMutants: readonly Mutant[] = [
   {
     name: "fill-answers-before-its-copies",
     rule: "PROTOCOL §C4 waiters get a fill only once it meets the write concern",
-    at: "fill-waits-for-copies",
+    at: "fill-waits-for-replicas",
     change: valued("0"),
     scenarios: ["load-answered-unacked"],
     seedsMax: 3,

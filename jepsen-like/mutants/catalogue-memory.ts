@@ -38,7 +38,7 @@ export const memoryMutants: readonly Mutant[] = [
   {
     name: "write-waits-for-a-silent-node",
     rule: "§C2 no write waits for an unresponsive node",
-    at: "nobody-waits-for-silence",
+    at: "unresponsive-node-is-not-awaited",
     change: dropped,
     scenarios: ["node-grants-nothing"],
     seedsMax: 3,
@@ -101,7 +101,7 @@ export const memoryMutants: readonly Mutant[] = [
   {
     name: "room-is-made-in-vain",
     rule: "§C2 nothing is evicted for a replica that cannot fit",
-    at: "no-room-for-the-hopeless",
+    at: "no-eviction-if-write-cannot-fit",
     change: valued("true"),
     scenarios: ["replica-can-never-fit"],
     seedsMax: 3,
@@ -124,7 +124,7 @@ export const memoryMutants: readonly Mutant[] = [
   {
     name: "lasting-item-is-evicted",
     rule: "§C2 volatile policies evict only items with a TTL",
-    at: "lasting-is-not-evicted",
+    at: "persistent-item-is-not-evicted",
     change: valued("false"),
     scenarios: ["volatile-keeps-lasting-items"],
     seedsMax: 3,

@@ -32,7 +32,7 @@ export const mergeMutants: readonly Mutant[] = [
   {
     name: "merge-keeps-old-copies",
     rule: "§7 a node merges or drops its replicas before it uses the new map",
-    at: "replaced-copy-goes",
+    at: "replaced-replica-goes",
     change: alwaysFalse,
     scenarios: ["merge-carries-all"],
     seedsMax: 6,
@@ -56,7 +56,7 @@ export const mergeMutants: readonly Mutant[] = [
   {
     name: "merge-revives-the-dead",
     rule: "§7 an item is checked against the invalidations of its original shard",
-    at: "merged-without-the-dead",
+    at: "merge-omits-dead-items",
     change: dropped,
     scenarios: ["merge-leaves-the-dead"],
     seedsMax: 6,
@@ -180,7 +180,7 @@ export const mergeMutants: readonly Mutant[] = [
   {
     name: "scan-skips-the-other-part",
     rule: "§7 a scan lists a merged shard from its beginning",
-    at: "merged-is-listed-anew",
+    at: "merged-is-listed-again",
     change: whenTrueOnly,
     test: "test/service/key-scan.test.ts",
   },

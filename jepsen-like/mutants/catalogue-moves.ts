@@ -48,7 +48,7 @@ export const moveMutants: readonly Mutant[] = [
   {
     name: "moved-copy-goes-too-soon",
     rule: "§7 the old replica stays until enough others are in sync",
-    at: "moved-copy-stays",
+    at: "moved-replica-stays",
     change: alwaysFalse,
     scenarios: ["move-of-the-only-copy"],
     seedsMax: 5,
@@ -72,7 +72,7 @@ export const moveMutants: readonly Mutant[] = [
   {
     name: "early-copy-reports-again",
     rule: "§7 an early report is handled as soon as the primary learns of the replica",
-    at: "early-resume-is-answered",
+    at: "early-resume-gets-a-response",
     change: dropped,
     scenarios: ["move-copy-reports-early"],
     seedsMax: 5,
@@ -95,7 +95,7 @@ export const moveMutants: readonly Mutant[] = [
   {
     name: "leaving-copy-counts",
     rule: "§7 a departing replica does not count towards the replication factor",
-    at: "leaving-copy-counts-not",
+    at: "leaving-replica-is-not-counted",
     change: whenFalseOnly,
     scenarios: ["move-waits-for-a-copy"],
     seedsMax: 5,
@@ -179,7 +179,7 @@ export const moveMutants: readonly Mutant[] = [
   {
     name: "placed-copy-goes-to-a-newcomer",
     rule: "§7 manually placed replicas are not moved",
-    at: "placed-copy-stays",
+    at: "placed-replica-stays",
     change: dropped,
     test: "test/control/leader/placement/newcomers.test.ts",
   },
@@ -194,7 +194,7 @@ export const moveMutants: readonly Mutant[] = [
   {
     name: "removal-unheard-of",
     rule: "§3 a node learns of its removal, however late it returns",
-    at: "removal-is-heard",
+    at: "removal-is-delivered",
     change: without(2, { of: 2 }),
     scenarios: ["removed-while-unreachable"],
     seedsMax: 5,

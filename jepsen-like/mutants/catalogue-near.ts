@@ -63,7 +63,7 @@ export const nearMutants: readonly Mutant[] = [
   {
     name: "kept-from-a-copy-behind",
     rule: "§13 a replica's value is near-cached only if the replica is not behind the cache",
-    at: "near-copy-has-position",
+    at: "near-replica-has-position",
     change: alwaysFalse,
     scenarios: ["near-from-a-copy-behind"],
     seedsMax: 3,
@@ -87,7 +87,7 @@ export const nearMutants: readonly Mutant[] = [
   {
     name: "asked-before-it-was-told",
     rule: "I23 a near cache is asked to confirm an invalidation only after it was sent",
-    at: "answer-after-news",
+    at: "response-after-events",
     change: without(2, { of: 2 }),
     scenarios: ["near-told-before-asked"],
     seedsMax: 3,
@@ -127,7 +127,7 @@ export const nearMutants: readonly Mutant[] = [
   {
     name: "earlier-following-counts",
     rule: "ADR 14 events of an earlier subscription prove nothing about the current one",
-    at: "proof-of-this-following",
+    at: "proof-of-this-subscription",
     change: without(2, { of: 2 }),
     scenarios: ["near-followed-again"],
     seedsMax: 20,

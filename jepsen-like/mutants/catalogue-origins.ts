@@ -63,7 +63,7 @@ export const originMutants: readonly Mutant[] = [
   {
     name: "follows-a-shorter-log",
     rule: "PROTOCOL §14 a WAL that ends before the consumed position is a different history",
-    at: "log-goes-on",
+    at: "log-is-continuous",
     change: alwaysTrue,
     scenarios: ["origin-restored-disk"],
     seedsMax: 3,

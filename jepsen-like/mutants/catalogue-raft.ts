@@ -114,7 +114,7 @@ export const raftMutants: readonly Mutant[] = [
   {
     name: "moved-voter-gets-no-answer",
     rule: "§2 registry",
-    at: "peer-says-where-it-is",
+    at: "peer-reports-its-address",
     change: valued("true"),
     scenarios: ["moved-voter-is-needed"],
     seedsMax: 10,
@@ -129,7 +129,7 @@ export const raftMutants: readonly Mutant[] = [
   {
     name: "group-founded-without-some",
     rule: "§3 R10",
-    at: "founds-when-all-are-there",
+    at: "bootstrap-needs-all-voters",
     change: replaced("return undefined;", "continue;"),
     test: "test/raft/bootstrap.test.ts",
   },
@@ -157,14 +157,14 @@ export const raftMutants: readonly Mutant[] = [
   {
     name: "founders-of-two-clusters",
     rule: "§3 R10",
-    at: "founders-have-met",
+    at: "initial-voters-have-connected",
     change: whenTrueOnly,
     test: "test/raft/bootstrap.test.ts",
   },
   {
     name: "listed-founder-believes-callers",
     rule: "§3 R10",
-    at: "listed-founder-looks-too",
+    at: "listed-voter-probes-too",
     change: alwaysTrue,
     scenarios: ["founding-by-identities-on-a-wiped-machine"],
     seedsMax: 10,
@@ -172,7 +172,7 @@ export const raftMutants: readonly Mutant[] = [
   {
     name: "founder-believes-callers",
     rule: "§3 R10",
-    at: "founder-looks-where-it-was-told",
+    at: "bootstrap-probes-configured-address",
     change: alwaysFalse,
     scenarios: ["founding-on-a-wiped-machine"],
     seedsMax: 10,
@@ -188,7 +188,7 @@ export const raftMutants: readonly Mutant[] = [
   {
     name: "namesake-is-not-asked",
     rule: "§2 one process per node id",
-    at: "silent-namesake-goes",
+    at: "unresponsive-duplicate-id-is-replaced",
     change: alwaysTrue,
     scenarios: ["namesake-copied-files"],
     seedsMax: 10,
@@ -211,7 +211,7 @@ export const raftMutants: readonly Mutant[] = [
   {
     name: "copied-advertise-displaces",
     rule: "§2 one process per node id",
-    at: "earlier-one-stood-there",
+    at: "previous-process-had-this-address",
     change: valued("true"),
     test: "test/driver/duplicate-node-id.test.ts",
   },
@@ -225,7 +225,7 @@ export const raftMutants: readonly Mutant[] = [
   {
     name: "lost-founder-is-awaited",
     rule: "§3 R10",
-    at: "lost-founder-is-given-up",
+    at: "lost-initial-voter-is-abandoned",
     change: alwaysFalse,
     test: "test/raft/bootstrap.test.ts",
   },
@@ -239,21 +239,21 @@ export const raftMutants: readonly Mutant[] = [
   {
     name: "late-answer-is-a-loss",
     rule: "§3 R10",
-    at: "late-answer-shows-no-loss",
+    at: "late-response-shows-no-loss",
     change: valued("true"),
     test: "test/raft/bootstrap.test.ts",
   },
   {
     name: "lost-beginning-counts",
     rule: "§3 R10",
-    at: "lost-beginning-counts-not",
+    at: "lost-bootstrap-is-not-counted",
     change: alwaysTrue,
     test: "test/raft/bootstrap.test.ts",
   },
   {
     name: "beginning-is-forgotten",
     rule: "§3 R10",
-    at: "beginning-is-durable",
+    at: "bootstrap-is-durable",
     change: replaced("groupStartBatch", "firstBatch"),
     test: "test/driver/raft/bootstrap-driver.test.ts",
   },

@@ -78,7 +78,7 @@ export const redisMutants: readonly Mutant[] = [
   {
     name: "lost-answer-unreported",
     rule: "§C1 a node notifies the caller of a lost reply",
-    at: "lost-answer-is-reported",
+    at: "lost-response-is-reported",
     change: dropped,
     scenarios: ["forward-answer-lost"],
     seedsMax: 3,
@@ -102,7 +102,7 @@ export const redisMutants: readonly Mutant[] = [
   {
     name: "walk-misses-deferred",
     rule: "§16 a walk first stores all deferred changes",
-    at: "walk-stores-deferred",
+    at: "scan-stores-deferred",
     change: dropped,
     test: "test/cache/large-groups.test.ts",
   },

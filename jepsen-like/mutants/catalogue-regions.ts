@@ -24,7 +24,7 @@ export const regionMutants: readonly Mutant[] = [
   {
     name: "nobody-invalidates",
     rule: "§13 after region_patience in-sync writes stop waiting for lost regions",
-    at: "one-region-goes-on",
+    at: "one-region-continues",
     change: alwaysTrue,
     scenarios: ["regions-one-goes-on"],
     seedsMax: 5,
@@ -56,7 +56,7 @@ export const regionMutants: readonly Mutant[] = [
   {
     name: "cut-off-unnoticed",
     rule: "§13 a partitioned region rejects writes immediately",
-    at: "silence-is-a-cut",
+    at: "silence-may-be-a-partition",
     change: valued("false"),
     scenarios: ["regions-cut-off-refuses"],
     seedsMax: 5,
@@ -72,7 +72,7 @@ export const regionMutants: readonly Mutant[] = [
   {
     name: "cut-off-is-forgotten",
     rule: "§13 wait=all reports unreachable replicas in a partitioned region",
-    at: "cut-off-copies-are-named",
+    at: "cut-off-replicas-are-named",
     change: valued('address.state === "FENCED"'),
     scenarios: ["regions-cut-off-is-named"],
     seedsMax: 5,
@@ -80,7 +80,7 @@ export const regionMutants: readonly Mutant[] = [
   {
     name: "past-is-read",
     rule: "§13 reads default to their namespace's mode, with read-your-writes consistency",
-    at: "no-connection-reads-its-past",
+    at: "connection-reads-its-writes",
     change: valued("0"),
     scenarios: ["regions-read-mode-at-every-door"],
     seedsMax: 5,
@@ -104,7 +104,7 @@ export const regionMutants: readonly Mutant[] = [
   {
     name: "votes-wait-for-a-home",
     rule: "§13 voters move back if the change of home region is abandoned",
-    at: "forgotten-home-wish-ends",
+    at: "voter-placement-request-expires",
     change: valued('home !== ""'),
     scenarios: ["regions-home-move-given-up"],
     seedsMax: 5,
@@ -112,7 +112,7 @@ export const regionMutants: readonly Mutant[] = [
   {
     name: "only-primaries-asked",
     rule: "§13 a region is not partitioned while another responds, even if no primary does",
-    at: "other-regions-are-asked",
+    at: "other-regions-are-probed",
     change: valued("this.#primaries"),
     scenarios: ["regions-dead-home-is-no-cut"],
     seedsMax: 5,
@@ -127,7 +127,7 @@ export const regionMutants: readonly Mutant[] = [
   {
     name: "values-cross-twice",
     rule: "§13 each value is sent to a region once, however many read replicas it has",
-    at: "once-across-the-ocean",
+    at: "one-transfer-per-region",
     change: valued("undefined"),
     scenarios: ["regions-values-cross-once"],
     seedsMax: 5,
@@ -151,7 +151,7 @@ export const regionMutants: readonly Mutant[] = [
   {
     name: "new-leader-has-no-patience",
     rule: "§13 a new leader also waits for the replicas of a previously fenced region",
-    at: "patience-outlives-its-leader",
+    at: "timeout-outlives-its-leader",
     change: valued("false"),
     test: "test/control/leader/coordinator-regions.test.ts",
   },
@@ -166,7 +166,7 @@ export const regionMutants: readonly Mutant[] = [
   {
     name: "leader-stays-where-it-is",
     rule: "§13 home serves while only its link to the leader is cut, since others reach both",
-    at: "lead-where-copies-are",
+    at: "lead-where-replicas-are",
     change: alwaysTrue,
     scenarios: ["regions-one-link"],
     seedsMax: 5,
@@ -174,7 +174,7 @@ export const regionMutants: readonly Mutant[] = [
   {
     name: "unheard-is-gone",
     rule: "§13 a shard is never reset while a replica is reachable, even indirectly",
-    at: "heard-copy-is-awaited",
+    at: "reachable-replica-is-awaited",
     change: valued("true"),
     scenarios: ["regions-heard-by-others"],
     seedsMax: 5,
@@ -198,7 +198,7 @@ export const regionMutants: readonly Mutant[] = [
   {
     name: "home-at-once",
     rule: "§13 primaries return once their home region has been healthy for a while",
-    at: "home-rests-first",
+    at: "failback-waits-for-stability",
     change: whenTrueOnly,
     test: "test/control/leader/coordinator-regions.test.ts",
   },

@@ -15,7 +15,7 @@ export const replicaReadMutants: readonly Mutant[] = [
   {
     name: "bounded-age-from-the-answer",
     rule: "§9 staleness is measured from before the replica's request",
-    at: "age-from-question",
+    at: "age-from-request",
     change: replaced("requestedAt", "this.#readClocks()"),
     scenarios: ["bounded-read-asked-before"],
     seedsMax: 3,
@@ -31,7 +31,7 @@ export const replicaReadMutants: readonly Mutant[] = [
   {
     name: "position-read-before-the-question",
     rule: "§13 positions are read after the request arrives",
-    at: "age-answer-in-one-turn",
+    at: "age-response-in-one-turn",
     change: valued(
       `led.map((shard) => {
         const position = ((this.before ??= {})[shard] ??= shards.get(shard)?.position(now));
@@ -52,7 +52,7 @@ export const replicaReadMutants: readonly Mutant[] = [
   {
     name: "end-of-service-in-silence",
     rule: "§13 a former primary reports that it no longer serves the shard",
-    at: "end-of-service-is-told",
+    at: "end-of-service-is-announced",
     change: alwaysFalse,
     scenarios: ["bounded-read-left-behind"],
     seedsMax: 3,

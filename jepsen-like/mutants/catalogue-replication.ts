@@ -51,7 +51,7 @@ const inSyncSet: readonly Mutant[] = [
   {
     name: "in-sync-shrink-while-deaf",
     rule: "§5 in-sync set: only a primary with a confirmed lease removes a replica",
-    at: "in-sync-kept-while-deaf",
+    at: "in-sync-kept-while-isolated",
     change: alwaysFalse,
     scenarios: ["replication-deaf-shrink"],
     seedsMax: 5,
@@ -59,7 +59,7 @@ const inSyncSet: readonly Mutant[] = [
   {
     name: "registration-leaves-stale-copies",
     rule: "§2 a registration removes earlier incarnations from every in-sync set",
-    at: "new-process-has-no-copies",
+    at: "new-process-has-no-replicas",
     change: valued("[]"),
     scenarios: ["replication-restarted-empty"],
     seedsMax: 5,
@@ -70,7 +70,7 @@ const acknowledgements: readonly Mutant[] = [
   {
     name: "ack-before-the-in-sync-set",
     rule: "§5 insync: acked when every in-sync member has it",
-    at: "ack-needs-copies",
+    at: "ack-needs-replicas",
     change: whenFalseOnly,
     scenarios: ["replication-unacked-write"],
     seedsMax: 5,
@@ -78,7 +78,7 @@ const acknowledgements: readonly Mutant[] = [
   {
     name: "read-without-its-dependency",
     rule: "§5 dependencies: a reply is sent once the records that it reveals are acked",
-    at: "read-waits-for-copies",
+    at: "read-waits-for-replicas",
     change: valued("0"),
     scenarios: ["replication-unacked-write"],
     seedsMax: 5,
@@ -86,7 +86,7 @@ const acknowledgements: readonly Mutant[] = [
   {
     name: "miss-without-its-dependency",
     rule: "§5 dependencies: the invalidation that made it a miss counts too",
-    at: "miss-waits-for-copies",
+    at: "miss-waits-for-replicas",
     change: valued("noSequence"),
     scenarios: ["replication-unacked-delete"],
     seedsMax: 5,
@@ -94,7 +94,7 @@ const acknowledgements: readonly Mutant[] = [
   {
     name: "repetition-without-its-dependency",
     rule: "§5 dependencies: the record behind a deduplicated reply counts too",
-    at: "repetition-waits-for-copies",
+    at: "repetition-waits-for-replicas",
     change: valued("0"),
     scenarios: ["replication-unacked-write"],
     seedsMax: 5,
@@ -102,7 +102,7 @@ const acknowledgements: readonly Mutant[] = [
   {
     name: "refusal-without-its-dependency",
     rule: "§5 dependencies: the record behind a failed condition counts too",
-    at: "refusal-waits-for-copies",
+    at: "refusal-waits-for-replicas",
     change: valued("0"),
     scenarios: ["replication-unacked-add"],
     seedsMax: 5,
@@ -226,7 +226,7 @@ const rewind: readonly Mutant[] = [
   {
     name: "drop-of-a-copy-that-joined-anew",
     rule: "§6.5 a primary drops a replica only under the shard record that the leader saw",
-    at: "drop-as-meant",
+    at: "drop-matches-its-request",
     change: replaced("record?.configVersion === configVersion", "true"),
     test: "test/driver/shard/leader-requests.test.ts",
   },
@@ -401,7 +401,7 @@ const tags: readonly Mutant[] = [
   {
     name: "survivors-of-lost-records",
     rule: "§6.5 after a rewind, items are rechecked against invalidations",
-    at: "survivors-checked-anew",
+    at: "survivors-checked-again",
     change: dropped,
     test: "test/cache/tags/tags.test.ts",
   },
@@ -423,7 +423,7 @@ export const replicationMutants: readonly Mutant[] = [
   {
     name: "copies-memory-ignored",
     rule: "§8 budgets: replicas keep up with their shards on nodes that are short of memory",
-    at: "memory-of-copies",
+    at: "memory-of-replicas",
     change: dropped,
     scenarios: ["one-old-node-short-of-memory"],
     seedsMax: 5,

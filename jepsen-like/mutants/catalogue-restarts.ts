@@ -70,7 +70,7 @@ export const restartMutants: readonly Mutant[] = [
   {
     name: "awaited-copy-begins-empty",
     rule: "§12 a replica sends nothing while its checkpoint is loading",
-    at: "awaited-copy-is-silent",
+    at: "awaited-replica-is-silent",
     change: dropped,
     scenarios: ["restart-of-all"],
     seedsMax: 5,
@@ -101,7 +101,7 @@ export const restartMutants: readonly Mutant[] = [
   {
     name: "emptied-copy-kept",
     rule: "§12 a replica discarded before its checkpoint is not restored as complete",
-    at: "emptied-copy-is-not-kept",
+    at: "emptied-replica-is-not-kept",
     change: without(2, { of: 2 }),
     scenarios: ["restart-stopped-while-writing"],
     seedsMax: 3,
@@ -109,7 +109,7 @@ export const restartMutants: readonly Mutant[] = [
   {
     name: "sealed-without-the-dead",
     rule: "§12 a replica keeps invalidated items until the invalidation cannot be rolled back",
-    at: "sealed-with-the-dead",
+    at: "checkpoint-includes-dead-items",
     change: replaced("walkAll(at, partBytes, room, only)", "walk(at, partBytes)"),
     test: "test/replication/sealed-replica.test.ts",
   },
@@ -168,7 +168,7 @@ export const restartMutants: readonly Mutant[] = [
   {
     name: "last-copy-leaves",
     rule: "§12 a node with a shard's last replica stays until another has it",
-    at: "last-copy-stays",
+    at: "last-replica-stays",
     change: valued("timeouts.until"),
     test: "test/driver/departure.test.ts",
   },
@@ -182,7 +182,7 @@ export const restartMutants: readonly Mutant[] = [
   {
     name: "stopped-copy-is-given-up",
     rule: "§12 a shard is not reset while a stopped node with a replica is expected back",
-    at: "stopped-copy-is-awaited",
+    at: "stopped-replica-is-awaited",
     change: alwaysFalse,
     scenarios: ["return-of-all-one-by-one"],
     seedsMax: 5,

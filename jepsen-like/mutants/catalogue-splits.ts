@@ -25,7 +25,7 @@ export const splitMutants: readonly Mutant[] = [
   {
     name: "halves-go-on-from-before-the-split",
     rule: "§7 a replica that lacks the SPLIT record is caught up in full",
-    at: "split-is-no-common-past",
+    at: "split-ends-common-history",
     change: without(2, { of: 2 }),
     scenarios: ["split-behind"],
     seedsMax: 20,

@@ -76,21 +76,21 @@ export const stepMutants: readonly Mutant[] = [
   {
     name: "gone-caller-takes",
     rule: "§16 a disconnected caller consumes nothing",
-    at: "who-left-takes-nothing",
+    at: "disconnected-waiter-pops-nothing",
     change: replaced("isDisconnected(waiter)", "false"),
     test: "test/driver/shard/shard-waits.test.ts",
   },
   {
     name: "gone-caller-is-sent-on",
     rule: "§16 a caller that disconnects during a failover consumes nothing on the new primary",
-    at: "who-left-is-not-sent-on",
+    at: "cancelled-request-is-not-forwarded",
     change: dropped,
     test: "test/service/parked-requests.test.ts",
   },
   {
     name: "scan-reveals-unacked",
     rule: "§9 a scan reveals only keys whose in-sync writes are acknowledged",
-    at: "scan-waits-for-copies",
+    at: "scan-waits-for-replicas",
     change: dropped,
     scenarios: ["scan-reads-unacked"],
     seedsMax: 3,
@@ -98,7 +98,7 @@ export const stepMutants: readonly Mutant[] = [
   {
     name: "near-cache-hears-half-a-step",
     rule: "§16 near caches receive all changes of an atomic operation together",
-    at: "near-hears-whole-step",
+    at: "near-cache-gets-whole-step",
     change: replaced("recordsIn(", "Array.of("),
     test: "test/service/invalidation/subscriptions.test.ts",
   },

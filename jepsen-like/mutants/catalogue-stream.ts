@@ -10,7 +10,7 @@ export const streamMutants: readonly Mutant[] = [
   {
     name: "stream-answer-spans-a-gap",
     rule: "§5 stream: a cumulative ack covers only consecutive frames",
-    at: "answer-spans-no-gap",
+    at: "ack-spans-no-gap",
     change: without(1, { of: 2 }),
     scenarios: ["stream-lost-frame"],
     seedsMax: 5,
@@ -18,14 +18,14 @@ export const streamMutants: readonly Mutant[] = [
   {
     name: "stream-answer-forgets-exceptions",
     rule: "§5 stream: a frame with exceptions is the last that an ack covers",
-    at: "answer-spans-no-gap",
+    at: "ack-spans-no-gap",
     change: without(2, { of: 2 }),
     test,
   },
   {
     name: "stream-unanswered-frames-count",
     rule: "§5 stream: an ack does not cover frames before its range",
-    at: "unanswered-frames-count-for-nothing",
+    at: "unacked-frames-are-discarded",
     change: dropped,
     scenarios: ["stream-lost-frame"],
     seedsMax: 5,
@@ -33,7 +33,7 @@ export const streamMutants: readonly Mutant[] = [
   {
     name: "stream-answer-counts-later-frames",
     rule: "§5 stream: an ack covers the records in its frames, not those sent since",
-    at: "answer-ends-at-its-frame",
+    at: "ack-ends-at-its-frame",
     change: without(2, { of: 2 }),
     scenarios: ["stream-late-answer"],
     seedsMax: 5,
@@ -49,7 +49,7 @@ export const streamMutants: readonly Mutant[] = [
   {
     name: "stream-answer-names-nothing",
     rule: "§5 stream: an ack lists every append that was not applied",
-    at: "answer-names-what-was-not-applied",
+    at: "response-names-what-was-not-applied",
     change: alwaysTrue,
     scenarios: ["stream-exception"],
     seedsMax: 5,
@@ -57,7 +57,7 @@ export const streamMutants: readonly Mutant[] = [
   {
     name: "stream-answer-takes-any-ack",
     rule: "§5 stream: a cumulative ack replaces only acks for the same primary and epoch",
-    at: "answer-stands-for-an-ack",
+    at: "response-stands-for-an-ack",
     change: without(1, { of: 2 }),
     test: "test/replication/acks.test.ts",
   },

@@ -18,7 +18,7 @@ export const writeBehindMutants: readonly Mutant[] = [
   {
     name: "flushes-what-may-be-lost",
     rule: "PROTOCOL §14 a batch is sent once all in-sync replicas have its record",
-    at: "flush-waits-for-copies",
+    at: "flush-waits-for-replicas",
     change: alwaysFalse,
     scenarios: ["behind-lost-write"],
     seedsMax: 3,
@@ -57,14 +57,14 @@ export const writeBehindMutants: readonly Mutant[] = [
   {
     name: "dirty-on-one-copy",
     rule: "PROTOCOL §14 two in-sync replicas have a change before it is acknowledged",
-    at: "dirty-on-two-copies",
+    at: "dirty-on-two-replicas",
     change: whenFalseOnly,
     test: driver,
   },
   {
     name: "fenced-without-an-answer",
     rule: "PROTOCOL §14 a fence takes effect once the origin confirms it",
-    at: "fence-after-its-answer",
+    at: "fence-after-origin-ack",
     change: valued("isFence"),
     test: driver,
   },
@@ -92,7 +92,7 @@ export const writeBehindMutants: readonly Mutant[] = [
   {
     name: "invalidation-hides-a-dirty-item",
     rule: "PROTOCOL §14 a dirty item is always readable",
-    at: "dirty-always-answers",
+    at: "dirty-is-always-served",
     change: valued("isRetained"),
     test: items,
   },
@@ -106,7 +106,7 @@ export const writeBehindMutants: readonly Mutant[] = [
   {
     name: "deleted-item-is-loaded-again",
     rule: "PROTOCOL §14 a read of a key with a pending delete reports it as absent",
-    at: "dirty-delete-answers",
+    at: "dirty-delete-is-served",
     change: dropped,
     test: items,
   },

@@ -203,7 +203,7 @@ function applyInvalidation(
 ): void {
   if (state.counts) namespace.counts.invalidations++;
   if (record.kind === "invalidate-tag") namespace.stamps.invalidateTag(record.tag, sequence, now);
-  // ⚑ soft-is-noted
+  // ⚑ soft-is-recorded
   else namespace.soft.record(record.tag, { sequence, time: now });
 }
 

@@ -110,7 +110,7 @@ function moveItem(item: Handle, { state, behindMs }: MergedState, merged: ShardS
 
 /** When an item expires, or became stale; undefined if it is dead. */
 function expiryOf(state: ShardState, namespace: Namespace, item: Handle): ShardTime | undefined {
-  // ⚑ merged-without-the-dead
+  // ⚑ merge-omits-dead-items
   if (state.isDead(namespace, item)) return undefined;
   const expiresAt = state.items.expiresAt(item);
   // ⚑ merged-stale-stays-stale

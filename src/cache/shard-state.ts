@@ -220,7 +220,7 @@ export class ShardState {
     if (expired) return false;
     const isRetained =
       namespace.invalidatedBy(item) === 0 && namespace.softenedBy(item) === undefined;
-    // ⚑ dirty-always-answers
+    // ⚑ dirty-is-always-served
     return isRetained || this.isDirty(namespace, item);
   }
 
@@ -567,7 +567,7 @@ export class ShardState {
 
   /** A step of a scan over all items; see {@link HashIndex.range}. */
   range(from: number, out: Handle[], max?: number): number {
-    // ⚑ walk-stores-deferred
+    // ⚑ scan-stores-deferred
     this.deferred?.finish();
     const end = this.waitingItems?.claimFrom(from) ?? walkEnd;
     const to = this.index.range(from, out, max);

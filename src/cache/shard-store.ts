@@ -171,7 +171,7 @@ export class CacheShardStore implements ShardStore {
   ): boolean {
     const state = this.#state;
     if (item === none || !state.isLive(namespace, item, now)) {
-      // ⚑ miss-waits-for-copies
+      // ⚑ miss-waits-for-replicas
       out.dependsOn = state.missDependency(namespace, hash >>> 0, item);
       namespace.countMiss(hash >>> 0, now);
       return false;

@@ -206,7 +206,7 @@ export function keysFrom(
       items.locate(item);
       const { source, start, length } = items;
       entries.push({ key, head: source.slice(start, start + Math.min(length, headBytes)) });
-      // ⚑ scan-waits-for-copies
+      // ⚑ scan-waits-for-replicas
       if (items.insync(item) && items.version(item) > dependsOn) dependsOn = items.version(item);
     }
   }

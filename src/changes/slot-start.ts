@@ -72,7 +72,7 @@ export function nextSlotStep({ existing, end, followed, isCreated }: SlotFacts):
   // ⚑ lost-slot-is-dropped
   if (existing.isLost) return "drop";
   // A restored backup has a truncated WAL, so the cache may hold rows that no longer exist ⚑.
-  // ⚑ log-goes-on
+  // ⚑ log-is-continuous
   const canResume = end >= followed;
   return canResume ? "stream" : "drop";
 }

@@ -72,7 +72,7 @@ export class AgeDriver {
       this.#requestedAt = now;
       this.#updateFromMap();
       const { regions } = this.#options;
-      // ⚑ other-regions-are-asked
+      // ⚑ other-regions-are-probed
       const targets = new Set([...this.#primaries, ...regions.remoteVoters]);
       regions.recordPolls(targets, now);
       for (const node of targets) this.#poll(node);
@@ -145,7 +145,7 @@ export class AgeDriver {
     const call = { to, method: "age", payload, deadline, decode: ageResponse.decode } as const;
     calls.call(call, (outcome) => {
       if (outcome.kind !== "answered") return;
-      // ⚑ age-from-question
+      // ⚑ age-from-request
       this.#proofs.take(to, requestedAt, outcome.answer, clock.now());
     });
   }
@@ -155,7 +155,7 @@ export class AgeDriver {
     const now = clock.now();
     const led = this.#shardsByReplica.get(requester) ?? [];
     // Read positions after the request has arrived, or a stale one would appear fresh ⚑.
-    // ⚑ age-answer-in-one-turn
+    // ⚑ age-response-in-one-turn
     const positions = led.map((shard) => {
       const position = shards.get(shard)?.position(now);
       return position === undefined ? unserved(shard) : { shard, ...position };

@@ -46,7 +46,7 @@ export function depart(options: DepartureOptions, timeouts: Timeouts, done: () =
   );
   const isLast =
     leader !== undefined && state().shards.some((shard) => isLastReplica(shard, self, state()));
-  // ⚑ last-copy-stays
+  // ⚑ last-replica-stays
   const deadline = isLast ? timeouts.untilCopied : timeouts.until;
   const isFree = (!isNeeded && !isVoter && role !== "leader") || isOnlyNode;
   // ⚑ leave-after-hand-over

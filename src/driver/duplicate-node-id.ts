@@ -128,7 +128,7 @@ export class DuplicateNodeIds {
     const facts = this.#options.node.ports.transport.factsOf(id);
     if (facts?.address !== address || facts.process !== process) return false;
     const before = processOf(bootId);
-    // ⚑ earlier-one-stood-there
+    // ⚑ previous-process-had-this-address
     return (
       this.#observations
         .get(id)
@@ -141,7 +141,7 @@ export class DuplicateNodeIds {
   #onPeerConnect(peer: PeerProcess, others: readonly PeerProcess[]): Admission {
     // Other clusters may use the same ids and still connect to this address, so ignore their
     // advertised addresses.
-    // ⚑ founder-looks-where-it-was-told
+    // ⚑ bootstrap-probes-configured-address
     if (this.#options.isBootstrapping(peer.node)) return "beside";
     const admission = this.#evaluate(peer, others);
     if (admission !== "welcome") return admission;
@@ -161,7 +161,7 @@ export class DuplicateNodeIds {
     const conflict = this.#conflictOf(process, { now, silenceMs: timeoutMs });
     if (conflict.refusal !== undefined) return { refusal: conflict.refusal };
     const { unansweredSince: since = now } = conflict;
-    // ⚑ silent-namesake-goes
+    // ⚑ unresponsive-duplicate-id-is-replaced
     if (now >= after(since, timeoutMs)) return "welcome";
     this.#probe(peer, conflict);
     return "later";

@@ -208,7 +208,7 @@ export class NodeDriver {
   #isBootstrappingWith(peer: NodeId): boolean {
     if (this.#bootstrap.isOpen) return true;
     // Configured store ids fix the membership, but do not verify who connects with those ids ⚑.
-    // ⚑ listed-founder-looks-too
+    // ⚑ listed-voter-probes-too
     if (this.state.clusterId !== undefined) return false;
     const { self, voters } = this.options;
     const isListed = isLegitimateVoter({ voters, learners: [] }, self);

@@ -174,7 +174,7 @@ export class PeerCalls {
       if (lastCall <= this.#lastId) this.#reportLost(from, lastCall);
     });
     options.transport.onLoss((peer) => {
-      // ⚑ lost-answer-is-reported
+      // ⚑ lost-response-is-reported
       this.#notices.add(peer);
       this.#notices.flush();
       // ⚑ lost-call-is-reported

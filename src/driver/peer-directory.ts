@@ -63,7 +63,7 @@ export class PeerDirectory {
    * replaced process, so the address is used only while the registered one is unreachable.
    */
   learnAddress(node: NodeId, address: string): void {
-    // ⚑ peer-says-where-it-is
+    // ⚑ peer-reports-its-address
     if (this.#learned.get(node) === address) return;
     this.#learned.set(node, address);
     this.#updateTransport(node);

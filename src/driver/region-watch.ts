@@ -77,7 +77,7 @@ export class RegionWatch {
         this.#unansweredSince.set(node, after(since, lateMs));
     }
     const before = this.#isCutOff;
-    // ⚑ silence-is-a-cut
+    // ⚑ silence-may-be-a-partition
     this.#isCutOff = this.#areOtherRegionsDown(now) && !this.#hasLocalMajority();
     if (this.#isCutOff === before) return;
     const { logger } = this.#options;

@@ -129,7 +129,7 @@ export class Registration {
     // ⚑ voter-by-store
     const voter = this.#voters().some((one) => one.id === own.id && one.storeId === own.storeId);
     if ((voter && state.clusterId === undefined) || now < this.#busyUntil) return;
-    // ⚑ removal-is-heard
+    // ⚑ removal-is-delivered
     if (this.incarnation(state) !== undefined && !isForgotten) return;
     this.#leaderAt = now;
     this.#busyUntil = after(now, attemptMs);

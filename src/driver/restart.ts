@@ -177,7 +177,7 @@ export class Restart {
     const copies: SealedReplicas["copies"][number][] = [];
     const wall = clock.wall();
     // Stopping empties the stores. A replica written after that must not be recorded as complete ⚑.
-    // ⚑ emptied-copy-is-not-kept
+    // ⚑ emptied-replica-is-not-kept
     const isAborted = (): boolean => clock.now() >= deadline || shards.isStopped;
     const isOrdered = state.clusterVersion >= unevictableFirstSince;
     const format = isOrdered ? formats.unevictableFirst : formats.byShard;

@@ -126,7 +126,7 @@ export class NearStream {
     for (const update of response.shards) {
       const followed = this.#followed.get(update.shard as ShardId);
       // Updates from an earlier follow request do not prove that the present one has begun ⚑.
-      // ⚑ proof-of-this-following
+      // ⚑ proof-of-this-subscription
       if (followed === undefined || followed.request > this.#arrived) continue;
       const { shard } = followed;
       if (update.ended) {

@@ -186,7 +186,7 @@ export class ClusterBootstrap {
     const lost = this.#newlyLost(statuses);
     if (lost.length > 0) {
       const gone = [...this.#gone, ...lost].slice(-lostDisksMax);
-      // ⚑ lost-founder-is-given-up
+      // ⚑ lost-initial-voter-is-abandoned
       const hasLostVoter = this.#agreed?.some((one) => has(gone, one)) === true;
       return { kind: "give-up", agreed: hasLostVoter ? undefined : this.#agreed, gone };
     }
@@ -215,7 +215,7 @@ export class ClusterBootstrap {
     for (const status of statuses) {
       if (status?.kind !== "begun" || !has(status.voters, this.#self)) continue;
       // A bootstrap started by a node that has since lost its disk may already have been abandoned.
-      // ⚑ lost-beginning-counts-not
+      // ⚑ lost-bootstrap-is-not-counted
       if (!has(this.#gone, status.self)) return status.voters;
     }
     return undefined;
@@ -230,7 +230,7 @@ export class ClusterBootstrap {
     const isLost = (member: GroupMember): boolean => {
       const status = undecidedOf(this.#statuses.get(member.id));
       if (status === undefined || status.self.storeId === member.storeId) return false;
-      // ⚑ late-answer-shows-no-loss
+      // ⚑ late-response-shows-no-loss
       return has(this.#knownAtRequest.get(member.id) ?? [], member);
     };
     const lost = this.members.filter(isLost);
@@ -293,14 +293,14 @@ export class ClusterBootstrap {
     if (this.#names[0] !== this.#self.id) return undefined;
     const voters = [this.#self];
     for (const status of statuses.map(undecidedOf)) {
-      // ⚑ founds-when-all-are-there
+      // ⚑ bootstrap-needs-all-voters
       if (status === undefined || !this.#isConfiguredWith(status.names)) return undefined;
       // ⚑ given-up-by-all
       if (!this.#gone.every((one) => has(status.gone, one))) return undefined;
       if (has(status.gone, this.#self)) return undefined;
       voters.push(status.self);
     }
-    // ⚑ founders-have-met
+    // ⚑ initial-voters-have-connected
     return this.others.every((name) => this.#hasReached(name, voters)) ? voters : undefined;
   }
 

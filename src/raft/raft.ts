@@ -162,7 +162,7 @@ export class Raft {
     if (commitIndex < leadership.noopIndex) return undefined;
     const agrees = ({ id, storeId }: GroupMember) =>
       id === self.id || (id === requester.id && storeId === requester.storeId);
-    // ⚑ asker-makes-a-majority
+    // ⚑ requester-completes-a-majority
     return hasQuorum(memberships.current, agrees) ? commitIndex : undefined;
   }
 

@@ -80,7 +80,7 @@ function endedIn(
       row.epoch = 0 as Epoch;
       row.since = number;
     }
-    // ⚑ end-of-service-is-told
+    // ⚑ end-of-service-is-announced
     if (row.since > lastReceived) ended.push(unserved(shard));
     else sent.delete(shard);
   }

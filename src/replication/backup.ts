@@ -204,7 +204,7 @@ export class Backup {
     const data = this.#data;
     if (!this.#ackDue || this.staged || !data.complete) return false;
     if (append.round !== this.#rounds.round || lastOf(append) !== data.last) return false;
-    // ⚑ answer-awaits-the-journal
+    // ⚑ response-awaits-the-journal
     if (!data.isJournaled()) return false;
     if (!this.#isAckDeferred) this.#unackedBytes = 0;
     this.#ackDue = false;

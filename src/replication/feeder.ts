@@ -156,7 +156,7 @@ export class Feeder {
     const data = this.#data;
     if (resume.full) return false;
     const common = lastCommon(data, resume);
-    // ⚑ split-is-no-common-past
+    // ⚑ split-ends-common-history
     if (common === undefined || common < data.splitAt) return false;
     const complete = resume.cursor === walkEnd;
     const diverged = common < resume.last;
@@ -327,7 +327,7 @@ export class Feeder {
     if (now < progress.directUntil) return undefined;
     const region = this.#regionOf(progress.member);
     if (region === undefined || region === this.#regionOf(this.#data.self)) return undefined;
-    // ⚑ once-across-the-ocean
+    // ⚑ one-transfer-per-region
     return this.#replicas.find((other) => {
       if (other === progress || other.state !== "streaming" || other.awaitsRelay) return false;
       return other.next === this.#data.log.end && this.#regionOf(other.member) === region;

@@ -44,12 +44,12 @@ export class Ledger {
   /** Expands a frame acknowledgement into per-shard acks, oldest first. */
   expandAck({ first, last, exceptions }: FrameAck, onAck: (ack: Ack) => void): void {
     if (last >= this.#frame) return;
-    // ⚑ unanswered-frames-count-for-nothing
+    // ⚑ unacked-frames-are-discarded
     this.#discardBefore(first);
     const entries = this.#entries;
     let index = 0;
     let excepted = 0;
-    // ⚑ answer-ends-at-its-frame
+    // ⚑ ack-ends-at-its-frame
     while (entries.length > 0 && entries.at(0) <= last) {
       const isExcepted = entries.at(0) === last && exceptions[excepted] === index++;
       const ack = this.#takeAck();
@@ -91,7 +91,7 @@ export class PendingAck {
    */
   extendsTo(frame: number): boolean {
     if (!this.isPending) return true;
-    // ⚑ answer-spans-no-gap
+    // ⚑ ack-spans-no-gap
     return frame === this.#last + 1 && this.#exceptions.length === 0;
   }
 

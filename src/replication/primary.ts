@@ -171,7 +171,7 @@ export class Primary {
     // Writes wait for this proposal.
     if (departedOf(shard).length > 0) this.#maintainInSync(now);
     const isReplica = (member: Member) => this.#feeder.progressOf(member) !== undefined;
-    // ⚑ early-resume-is-answered
+    // ⚑ early-resume-gets-a-response
     for (const one of this.#early.take(isReplica, now))
       this.receiveResume(one.from, one.resume, now);
   }

@@ -261,7 +261,7 @@ export class Replica {
   coalesceAck(from: Member, append: Append): boolean {
     const isFromPrimary =
       append.epoch === this.#fence.epoch && sameMember(this.#shard?.primary, from);
-    // ⚑ answer-stands-for-an-ack
+    // ⚑ response-stands-for-an-ack
     return isFromPrimary && this.#backup?.coalesceAck(append) === true;
   }
 

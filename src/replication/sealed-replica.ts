@@ -88,7 +88,7 @@ export function partsOf(shard: ShardId, data: ReplicaData, now: Instant): Sealed
   function* itemParts(only?: ItemClass): Generator<Uint8Array> {
     const room = new Uint8Array(partBufferBytes);
     for (let at = 0; at < walkEnd; ) {
-      // ⚑ sealed-with-the-dead
+      // ⚑ checkpoint-includes-dead-items
       const chunk = data.store.walkAll(at, partBytes, room, only);
       items += chunk.items.length;
       yield part.encode({ kind: "items", items: chunk.items }, chunk.items.bytes.length + 16);

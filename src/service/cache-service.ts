@@ -182,7 +182,7 @@ export class CacheService {
       this.#refuse(context, "DEADLINE_EXCEEDED", "the request timed out");
       return;
     }
-    // ⚑ who-left-is-not-sent-on
+    // ⚑ cancelled-request-is-not-forwarded
     if (context.options.caller?.hasLeft === true) {
       this.#refuse(context, "DEADLINE_EXCEEDED", "the caller cancelled the request");
       return;

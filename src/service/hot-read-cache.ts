@@ -42,7 +42,7 @@ export class HotReadCache {
     if ((request.atLeast ?? 0) > reply.fence.sequence) return undefined;
     const age = Math.max(this.#clock.now() - requestedAt, this.#clock.wall() - sentWall);
     const { ttlMs } = reply;
-    // ⚑ remembered-is-recent
+    // ⚑ cached-read-is-recent
     if (age > allowed || (ttlMs !== undefined && age >= ttlMs)) return undefined;
     const rounded = Math.ceil(age);
     return {

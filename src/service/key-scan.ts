@@ -279,7 +279,7 @@ class Page {
     const shard = shards[slotTable[at] ?? -1];
     const mark = shard?.merge === undefined ? 0 : 1 + (shard.merge.count % (anyMark - 1));
     // Keys from the other merged shard may sort before the cursor's hash.
-    // ⚑ merged-is-listed-anew
+    // ⚑ merged-is-listed-again
     const cursor = this.#mark === mark || this.#mark === anyMark ? hash : 0;
     const range = { slot: slot(at), cursor, looks: this.#visits };
     const filter = { namespace, prefix, pattern, headBytes, readMode };

@@ -44,7 +44,7 @@ export class ReadYourWrites extends SlotSequences {
     if (!isReplicaRead(request)) return request;
     const readMode = request.readMode ?? (namespace && readModeOf(namespace)) ?? "linearizable";
     if (readMode === "linearizable") return request;
-    // ⚑ no-connection-reads-its-past
+    // ⚑ connection-reads-its-writes
     const atLeast = request.atLeast || this.#minSequence(request, shard);
     if (request.readMode !== undefined || namespace === undefined) return { ...request, atLeast };
     const { maxStalenessMs } = namespace.config;

@@ -88,7 +88,7 @@ function fitOn(
     const isNearlyEnough = isTruncated && left - account.room <= terms.capacity * rankedFraction;
     if (left <= 0 || isNearlyEnough) return undefined;
   }
-  // ⚑ nobody-waits-for-silence
+  // ⚑ unresponsive-node-is-not-awaited
   if (isUnresponsive) return undefined;
   return evicts && bytes > terms.largestWrite ? "node-full" : "node-later";
 }

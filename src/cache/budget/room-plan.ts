@@ -203,7 +203,7 @@ function admit({ capacity, replicas, bytesHere }: RoomBasis) {
     const more = pinnedOf(replica.usage);
     const missing = Math.max(0, replica.usage.bytes - replica.bytesHere);
     pinnedNeeded += more;
-    // ⚑ no-room-for-the-hopeless
+    // ⚑ no-eviction-if-write-cannot-fit
     const canFit = pinned + more <= capacity;
     // ⚑ room-before-filling
     const fitsNow = canFit && taken + missing <= capacity;

@@ -282,7 +282,7 @@ export class Victims {
     // ⚑ dirty-is-not-evicted
     const isDirty = state.isDirty(namespace, item);
     // An order yields such an item only during a policy change.
-    // ⚑ lasting-is-not-evicted
+    // ⚑ persistent-item-is-not-evicted
     const isPersistent = namespace.isVolatile && items.expiresAt(item) === 0;
     // Its eviction would remove the item that has replaced it.
     // ⚑ outdated-is-not-evicted

@@ -17,7 +17,7 @@ export function staleness(
 ): "stale" | "negative" | "miss" {
   if (item === none || state.isDead(namespace, item)) return "miss";
   // A dirty item misses only if it is a deletion. The origin still has the row, so do not load it.
-  // ⚑ dirty-delete-answers
+  // ⚑ dirty-delete-is-served
   if (state.isDirty(namespace, item)) return "negative";
   const { items } = state;
   const softened = namespace.softenedBy(item);

@@ -129,7 +129,7 @@ export class InvalidationStamps implements NamespaceStamps {
    * ones.
    */
   recheck(): void {
-    // ⚑ survivors-checked-anew
+    // ⚑ survivors-checked-again
     this.#survivor++;
   }
 

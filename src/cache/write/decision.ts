@@ -118,7 +118,7 @@ export class Decision {
       status: "CONDITION_NOT_MET",
       outcome: { status: "CONDITION_NOT_MET", value: version, expiresAt: expiry },
       version,
-      // ⚑ refusal-waits-for-copies
+      // ⚑ refusal-waits-for-replicas
       dependsOn: Math.max(observed, staleBy) as Sequence,
       insync: insync || exposesInsync || staleBy > 0,
     };

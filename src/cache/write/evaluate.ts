@@ -109,7 +109,7 @@ function replayResponse(
     status: "REPEATED",
     outcome,
     version,
-    // ⚑ repetition-waits-for-copies
+    // ⚑ repetition-waits-for-replicas
     dependsOn: version,
     // The record of a touch does not indicate whether it shortened the TTL.
     insync: insync || concern === "insync" || kind === "touch",

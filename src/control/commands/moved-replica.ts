@@ -24,7 +24,7 @@ export function withoutMovedReplica(draft: Draft, shard: Shard): Shard {
   if (sameMember(shard.primary, from) || !hasMember(shard.inSync, from)) return shard;
   const inSync = withoutMember(shard.inSync, from);
   const eligible = inSync.filter((member: Member) => isEligible(draft.nodes, member));
-  // ⚑ moved-copy-stays
+  // ⚑ moved-replica-stays
   if (eligible.length < draft.settings.copies) return shard;
   return { ...shard, inSync, backups: withoutMember(shard.backups, from) };
 }

@@ -43,7 +43,7 @@ export function applyRegister(draft: Draft, command: Register): CommandResult {
     resting: false,
     ...(registersAsNewcomer(draft, before) ? { isNewcomer: true } : {}),
   });
-  // ⚑ new-process-has-no-copies
+  // ⚑ new-process-has-no-replicas
   const left = removeReplicas(draft, node, sealedBy(before, command));
   draft.record({
     kind,

@@ -46,7 +46,7 @@ export function chooseSuccessor<P extends ReportedPosition>(
   const inOrder = candidates.toSorted(
     (a, b) =>
       Number(a.node.state !== "ACTIVE") - Number(b.node.state !== "ACTIVE") ||
-      // ⚑ longest-copy-follows
+      // ⚑ longest-replica-follows
       b.report.position - a.report.position ||
       Number(a.report.staged === true) - Number(b.report.staged === true) ||
       Number(sharesZone(a.node, failed)) - Number(sharesZone(b.node, failed)) ||

@@ -120,7 +120,7 @@ export class ColdStarts {
     }
     // An earlier leader may have fenced them with their whole region. The first voter to return
     // there becomes leader without having seen the outage.
-    // ⚑ patience-outlives-its-leader
+    // ⚑ timeout-outlives-its-leader
     const isInherited = quiet && cluster.state.settings.home !== "";
     for (const shard of isInherited ? orphaned : []) {
       if (wasInUnreachableRegions(shard, cluster.state)) this.#inUnreachableRegions.add(shard.id);
@@ -160,7 +160,7 @@ export class ColdStarts {
     if (absent.length === 0) return true;
     if (givenUp !== "" && isInUnreachableRegions(new Set([givenUp]), shard, cluster)) return true;
     if (onNoReplica === "wait") return false;
-    // ⚑ stopped-copy-is-awaited
+    // ⚑ stopped-replica-is-awaited
     if (absent.some(({ node }) => awaited.has(node))) return false;
     // The shard may hold unflushed write-behind changes, which only an operator may discard ⚑.
     // ⚑ dirty-never-starts-cold
@@ -175,7 +175,7 @@ export class ColdStarts {
     const startsEmpty = !isRegionLost || state.settings.onHomeLost === "cold";
     // ⚑ unevictable-is-awaited
     if (startsEmpty && !time.hasPassed(after(since, unevictableWaitMs(state, shard)))) return false;
-    // ⚑ heard-copy-is-awaited
+    // ⚑ reachable-replica-is-awaited
     return probe.areUnreachable(absent, cluster);
   }
 

@@ -36,7 +36,7 @@ export class Detector {
   changeLimits(limits: DetectorLimits, leaseMs: Duration): void {
     this.#limits = limits;
     for (const [member, lastContactAt] of this.#lastContactAt) {
-      // ⚑ silence-counts-anew
+      // ⚑ silence-counts-again
       if (this.#counted - lastContactAt < leaseMs) {
         this.#lastContactAt.set(member, this.#counted + this.#unproved);
       }

@@ -70,7 +70,7 @@ export class LeaderChoice {
     // The leader cannot reach part of the cluster, so the transfer must not wait.
     const isUrgent = best.reach[0] > own[0] || best.reach[1] > own[1];
     const isStable = isUrgent ? rounds >= roundsMin : time.hasPassed(after(since, cooldownMs));
-    // ⚑ lead-where-copies-are
+    // ⚑ lead-where-replicas-are
     if (!isStable || !time.hasPassed(after(this.#triedAt, pauseMs))) return undefined;
     this.#triedAt = time.now;
     return node;

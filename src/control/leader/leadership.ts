@@ -136,7 +136,7 @@ export class Leadership {
       this.#failovers.onResponse(from, response) ||
       this.#promotions.onResponse(from, response) ||
       this.#followers.onResponse(from, response);
-    // ⚑ plan-follows-answers
+    // ⚑ plan-follows-responses
     if (isAwaited) this.#replanning.changed();
     return isAwaited;
   }

@@ -162,7 +162,7 @@ export class LeaseGrantor {
     const record = this.#records.get(memberText(member));
     if (record === undefined) return;
     record.unackedSeq = 0;
-    // ⚑ fenced-while-deaf
+    // ⚑ fenced-while-isolated
     record.fencedAt = index;
   }
 
@@ -187,7 +187,7 @@ export class LeaseGrantor {
     if (record === undefined || !mayHold(state, member) || this.isFrozen(member)) return undefined;
     if (heartbeat.heartbeatSeq <= record.heartbeat.gaveUpThrough) return undefined;
     record.confirmedSeq = Math.max(record.confirmedSeq, heartbeat.heartbeatSeq);
-    // ⚑ deaf-is-noted
+    // ⚑ isolated-is-recorded
     if (record.unackedSeq === 0) record.unackedSeq = heartbeat.heartbeatSeq;
     // ⚑ grants-are-counted
     record.leaseEnd = later(record.leaseEnd, after(now, fullLease(state.settings)));

@@ -9,7 +9,7 @@ import { fullLease, type Settings, settingsForLease } from "../../model/settings
 /** The settings after a request to change the lease duration. */
 export function withLeaseGoal(settings: Settings, goal: Duration): Settings {
   const request = { ...settings, leaseGoalMs: goal };
-  // ⚑ longer-lease-is-awaited-first
+  // ⚑ failover-wait-rises-first
   if (goal > settings.leaseWaitMs) return { ...request, leaseWaitMs: goal };
   return goal < settings.leaseMs ? granting(request, goal) : request;
 }
@@ -57,7 +57,7 @@ export class LeaseChange {
     }
     const { leaseMs, leaseGoalMs } = settings;
     if (leaseGoalMs === undefined) return never;
-    // ⚑ shorter-lease-is-awaited-last
+    // ⚑ failover-wait-falls-last
     return leaseMs < leaseGoalMs ? longAgo : after(this.#since, fullLease(settings));
   }
 }

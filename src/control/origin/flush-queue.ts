@@ -77,7 +77,7 @@ export class FlushQueue {
   due(acked: Sequence): Sequence | undefined {
     const batch = this.#batch;
     if (batch === undefined || batch.isSent) return undefined;
-    // ⚑ flush-waits-for-copies
+    // ⚑ flush-waits-for-replicas
     if (batch.name > acked) return undefined;
     batch.isSent = true;
     return batch.name;

@@ -177,7 +177,7 @@ export class BootstrapDriver {
 
   /** Starts the Raft group. Peers rely on a started group never being abandoned. */
   #begin(voters: readonly GroupMember[]): void {
-    // ⚑ beginning-is-durable
+    // ⚑ bootstrap-is-durable
     this.#store(groupStartBatch(voters), () => this.#start(voters));
   }
 

@@ -45,7 +45,7 @@ export class HomeVotes {
   /** The region for which voters are placed: the requested home, or else the current one. */
   regionAt(now: Instant): string {
     const { home, until } = this.#requested;
-    // ⚑ forgotten-home-wish-ends
+    // ⚑ voter-placement-request-expires
     const isRequested = now < until;
     return isRequested ? home : this.#options.state().settings.home;
   }

@@ -93,7 +93,7 @@ export class ShardFastPath {
     const { isHit, dependsOn } = out;
     const isLoad =
       mayLoad && (!isHit || store.mayBeRefreshed(item.namespace, item.time, out.expiresAt));
-    // ⚑ plain-read-waits-for-copies
+    // ⚑ plain-read-waits-for-replicas
     const isEarly = dependsOn > 0 && dependsOn > replica.acked();
     if (isLoad || isEarly) {
       store.uncount(item.namespace, isHit);
@@ -175,7 +175,7 @@ export class ShardFastPath {
 
   /** Notifies the waiter when the replicas have the `insync` set that was just logged. */
   awaitReplicas({ sequence }: PlainItem, deadline: Instant, waiter: Waiter, ticket = 0): void {
-    // ⚑ plain-ack-needs-copies
+    // ⚑ plain-ack-needs-replicas
     const need = sequence;
     this.#parts.responses.hold({ need, deadline, promise: this.#requirement, waiter, ticket });
   }

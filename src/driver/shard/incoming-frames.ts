@@ -37,7 +37,7 @@ export class IncomingFrames {
     // The message is for an earlier process of this node (I15).
     if (frame.to !== self) return;
     const from: Member = { node, incarnation: frame.from };
-    // ⚑ memory-of-copies
+    // ⚑ memory-of-replicas
     allowances.learn(node, frame.allowance);
     const { number, answer, messages } = frame;
     if (answer !== undefined)
@@ -66,7 +66,7 @@ export class IncomingFrames {
       const driver = this.#parts.drivers.get(message.shard);
       driver?.receive(from, message, now);
       const mayBeAwaited = driver?.replica.isAckAwaited === true;
-      // ⚑ answer-names-what-was-not-applied
+      // ⚑ response-names-what-was-not-applied
       const isAcked = driver?.replica.coalesceAck(from, message) === true;
       if (isAcked) isAwaited ||= mayBeAwaited;
       else {

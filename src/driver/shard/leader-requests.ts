@@ -60,7 +60,7 @@ export class LeaderRequests {
     this.#drops.delete(shard);
     // After a later change of the shard, the request may refer to a replica that has since
     // rejoined.
-    // ⚑ drop-as-meant
+    // ⚑ drop-matches-its-request
     if (record?.configVersion === configVersion) replica?.removeFromInSync(member, now);
   }
 }

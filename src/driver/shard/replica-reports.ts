@@ -49,7 +49,7 @@ export class ReplicaReports {
       // An isolated primary is about to be replaced by the replicas that it considers dead. The
       // proposal is repeated later.
       const shrinks = record?.inSync.some((member) => !hasMember(inSync, member));
-      // ⚑ in-sync-kept-while-deaf
+      // ⚑ in-sync-kept-while-isolated
       if (shrinks && !this.#options.confirmedRecently()) continue;
       submit({ kind: "change-in-sync", expect, by: self, inSync }, false);
     }

@@ -46,7 +46,7 @@ export class ReplicaRequirements {
   replicasFor({ kind, namespace }: MutationRequest): number {
     const wanted = this.#options.store.resolve(namespace)?.config.minInSync ?? 1;
     // Until the write is flushed to the origin, it exists only in the cache.
-    // ⚑ dirty-on-two-copies
+    // ⚑ dirty-on-two-replicas
     return kind === "behind" ? Math.max(wanted, dirtyReplicasMin) : wanted;
   }
 

@@ -217,7 +217,7 @@ export class ShardDriver {
 
   /** Applies a changed record of the control state. */
   configure(shard: Shard, state: ControlState, now: Instant): void {
-    // ⚑ new-record-is-judged-anew
+    // ⚑ new-record-is-judged-again
     this.fastPath.withdraw();
     const newEpoch = this.#record?.epoch !== shard.epoch;
     if (newEpoch) this.predecessorGoneAt = leaseEndOf(shard, state.settings, now);
@@ -344,7 +344,7 @@ export class ShardDriver {
     if (namespace === undefined || record === undefined) return undefined;
     // ⚑ closed-replica-is-silent
     if (this.#gate.isClosed(request.namespace, record)) return undefined;
-    // ⚑ removed-copy-is-silent
+    // ⚑ removed-replica-is-silent
     if (this.replica.role() === "none" || !this.replica.position().complete) return undefined;
     const shardTime = Math.max(this.replica.shardTime(now), atLeast) as ShardTime;
     if (request.kind === "scan") return this.#list(request, namespace.id, shardTime, now);
@@ -571,7 +571,7 @@ export class ShardDriver {
     if (namespace === undefined) return refuse(call, unknownNamespace(request.namespace));
     const shardTime = this.replica.shardTime(call.now);
     const hit = this.store.read(namespace.id, request.key, shardTime, this.#read);
-    // ⚑ read-waits-for-copies
+    // ⚑ read-waits-for-replicas
     const need = this.#read.dependsOn;
     return this.#responses.read(call, this.#replyTo(request, hit, call.now), need);
   }

@@ -179,7 +179,7 @@ export class ShardFlushes {
       const items = clean.map(({ key, version }) => ({ key, version }));
       records.push({ kind: "clean", namespace: id, items, isDropped: false });
     }
-    // ⚑ fence-after-its-answer
+    // ⚑ fence-after-origin-ack
     if (isFence && end.kind === "written") records.push({ kind: "fence", namespace: id });
     if (records.length > 0) this.#options.append(records, now);
   }

@@ -245,7 +245,7 @@ export class ShardLoads {
     if (id === undefined) return { kind: "refuse", error: unknownNamespace(request.namespace) };
     const time = replica.shardTime(now);
     const outcome = this.#lookUp(request, id, time);
-    // ⚑ fill-waits-for-copies
+    // ⚑ fill-waits-for-replicas
     const need = read.dependsOn;
     const { expiresAt } = read;
     const name = { namespace: id, key: request.key };

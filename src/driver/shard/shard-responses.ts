@@ -97,7 +97,7 @@ export class ShardResponses {
       if (hasLease()) this.#release(acked);
     }
     // Responses not sent before the release must never be sent at this epoch (I13).
-    // ⚑ released-answers-no-more
+    // ⚑ released-shard-stops-responding
     if (replica.released() !== undefined) this.#held.demote();
   }
 

@@ -511,7 +511,7 @@ export class ShardTable {
   }
 
   #configure(shard: Shard, state: ControlState, now: Instant): void {
-    // ⚑ awaited-copy-is-silent
+    // ⚑ awaited-replica-is-silent
     if (this.#awaited.has(shard.id)) return;
     const holds = this.#holds(shard);
     let driver = this.#drivers.get(shard.id);
@@ -538,7 +538,7 @@ export class ShardTable {
       this.#abandonRestore(shard);
     }
     const replaced = [...this.#drivers.values()].filter(({ record, shard }) => {
-      // ⚑ replaced-copy-goes
+      // ⚑ replaced-replica-goes
       return record !== undefined && isReplaced(record.epoch, state.shards[shard]);
     });
     if (replaced.length === 0) return;
@@ -603,7 +603,7 @@ export class ShardTable {
     const { self, metrics, hasLease, mapVersion, trustsOutages, origins, loadEnds } = this.#options;
     const { shard } = store;
     const rounds = this.#rounds.get(shard) ?? { round: 0 };
-    // ⚑ rounds-outlast-the-copy
+    // ⚑ rounds-outlast-the-replica
     this.#rounds.set(shard, rounds);
     const driver = new ShardDriver({
       shard,

@@ -202,7 +202,7 @@ export class ShardWaits {
         return;
       }
       this.#remove(waiter);
-      // ⚑ who-left-takes-nothing
+      // ⚑ disconnected-waiter-pops-nothing
       if (isDisconnected(waiter)) {
         waiter.call.respond({ ok: false, error: primaryChangedError() });
         continue;

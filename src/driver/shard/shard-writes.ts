@@ -180,7 +180,7 @@ export class ShardWrites {
       const repeated = evaluation.kind === "answer" && evaluation.status === "REPEATED";
       return refuse(call, repeated ? indeterminate(sequence.message) : sequence);
     }
-    // ⚑ ack-needs-copies
+    // ⚑ ack-needs-replicas
     const need = insync ? sequence : readDependency(evaluation);
     const reply = (): DataReply => replyTo(request, evaluation, replyContext(call.now, sequence));
     // No other node could replay this reply, so it waits for the lease to be renewed.

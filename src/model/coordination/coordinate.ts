@@ -280,7 +280,7 @@ function lockBlocker({ name, config }: PlainItems["namespace"]): CacheError | un
   const { eviction, writeConcern, minInSync } = config;
   // ⚑ locks-are-never-evicted
   const mayEvict = eviction !== "none";
-  // ⚑ locks-have-copies
+  // ⚑ locks-have-replicas
   const isUnreplicated = writeConcern !== "insync" || minInSync < 2;
   if (!mayEvict && !isUnreplicated) return undefined;
   const why = mayEvict ? "may evict a lock" : "could lose a lock in a failover";

@@ -82,7 +82,7 @@ export function decide(
   const heldMs = holder === undefined ? 0 : Math.ceil(holder.until - now);
   // ⚑ a-lost-lock-is-not-renewed
   if (want === "renew") return { fence: 0, ahead: 0, heldMs, state: undefined };
-  // ⚑ who-left-does-not-come-back
+  // ⚑ cancelled-waiter-stays-cancelled
   if (gone.some((one) => one.owner === owner))
     return { fence: 0, ahead: 0, heldMs, state: undefined };
   const index = waiting.indexOf(owner);

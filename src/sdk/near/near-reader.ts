@@ -122,7 +122,7 @@ export class NearReader<Value> {
     return ({ valueLength, nearTtlMs, ttlMs, ageMs, version, tags, position }, value, node) => {
       if (nearTtlMs === 0) return;
       // Changes up to that position are not redelivered, so the replica must have had them ⚑.
-      // ⚑ near-copy-has-position
+      // ⚑ near-replica-has-position
       if (position !== undefined && position < read.sequence) return;
       table.endRead(read, {
         codec: this.#codec,

@@ -186,7 +186,7 @@ class Observation {
   #isExempt({ node, incarnation }: Member): boolean {
     const address = this.#node.map().nodes.get(node);
     if (address?.incarnation !== incarnation || address.state === "GONE") return true;
-    // ⚑ cut-off-copies-are-named
+    // ⚑ cut-off-replicas-are-named
     return address.state === "FENCED" && !this.#awaitsAll;
   }
 

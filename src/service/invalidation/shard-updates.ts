@@ -139,7 +139,7 @@ export class ShardReader {
       const previous = () => records.at(next - 1)?.sequence ?? records.floor;
       const { record, unnamed } = entry;
       // All changes of a step are in one message.
-      // ⚑ near-hears-whole-step
+      // ⚑ near-cache-gets-whole-step
       const changes = recordsIn(evictionAsDelete(record));
       for (const change of changes) {
         const event = this.#eventOf({ record: change, sequence, unnamed }, previous);

@@ -120,7 +120,7 @@ export class Subscription {
     // It confirms in order, so a stalled CDN would block namespaces that it does not even follow.
     if (neverLapses && namespace !== "" && this.namespaces?.has(namespace) === false)
       return longAgo;
-    // ⚑ pages-never-lapse
+    // ⚑ pages-never-expire
     return neverLapses ? never : this.lapsesAt;
   }
 
@@ -224,7 +224,7 @@ export class Subscription {
       const now = this.#node.clock.now();
       const isMarkDue = this.#isMarkDue(now);
       // Include records logged in this very turn, which have not been reported yet ⚑.
-      // ⚑ answer-after-news
+      // ⚑ response-after-events
       if (this.#probe !== 0 || isMarkDue) this.#checkAll();
       const shards = this.#gather();
       // A response must not be sent before the last of the updates that it covers ⚑.

@@ -49,7 +49,7 @@ export function planRebalance(state: ControlState, only?: NodeId): readonly Plan
 export function planShares(state: ControlState, nodes: readonly NodeId[]): readonly PlannedMove[] {
   const moves = sitesOf(state).flatMap((site) => {
     const draft = new PlacementDraft(state, site);
-    // ⚑ placed-copy-stays
+    // ⚑ placed-replica-stays
     draft.pinManualReplicas();
     return draft.steps("copy", (node) => nodes.includes(node));
   });

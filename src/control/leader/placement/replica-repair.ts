@@ -140,7 +140,7 @@ export class ReplicaRepair {
   /** The node whose replica is moving away: it no longer counts. */
   #leaving(shard: Shard): NodeId | undefined {
     const move = this.#moves.get(shard.id);
-    // ⚑ leaving-copy-counts-not
+    // ⚑ leaving-replica-is-not-counted
     return move?.what === "copy" && move.phase === "moving" ? move.from.node : undefined;
   }
 

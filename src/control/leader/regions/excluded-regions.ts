@@ -42,7 +42,7 @@ export class ExcludedRegions {
     const overdue = alone.filter(({ id }) => {
       return time.hasPassed(after(this.#singleRegionSince.get(id) ?? time.now, regionPatienceMs));
     });
-    // ⚑ one-region-goes-on
+    // ⚑ one-region-continues
     if (overdue.length === 0) return;
     const present = new Set(overdue.flatMap((shard) => [...regionsOf(shard)]));
     const missing = new Set<string>();

@@ -27,7 +27,7 @@ export class Failback {
     const names = live.map(({ record }) => record.id).join();
     if (this.#present?.names !== names) this.#present = { names, since: time.now };
     const waitMs = live.length === nodes.length ? cooldownMs : incompleteCooldownMs;
-    // ⚑ home-rests-first
+    // ⚑ failback-waits-for-stability
     return time.hasPassed(after(this.#present.since, waitMs)) ? home : undefined;
   }
 }
